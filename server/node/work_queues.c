@@ -8,7 +8,8 @@ enum {
     UNDECIDED_ITEMS_MAX = 1 << 20,
     QUEUE_ITEMS_MAX = 1 << 16,
     QUEUE_ITEMS_MIN = 1024,
-    SWEEP_LATE_MS = 2000, /* so long after an item is due the resolver has asked for it */
+    SWEEP_LATE_MS = 2000,  /* so long after an item is due the resolver has asked for it */
+    REPAIR_LATE_MS = 1000, /* likewise for a repair */
 };
 
 /* `most`, a power of two as the capacities of a queue are, or a smaller one that fits. */
@@ -59,6 +60,14 @@ bool sherd_work_queues_has_repairs(const struct sherd_work_queues *queues)
         rescans |= atomic_load(&queues->signals->rescan_asked[i]);
     return rescans != 0 || queues->repair.count != 0 || queues->has_repair_page ||
            atomic_load(&queues->signals->backlog) != 0;
+}
+
+bool sherd_work_queues_has_overdue_repairs(const struct sherd_work_queues *queues)
+{
+    const struct sherd_queue *q = &queues->repair;
+
+    return !atomic_load(&queues->signals->is_backlog_new) ||
+           (q->count > 0 && sherd_queue_at(q, 0)->due_ms + REPAIR_LATE_MS < queues->clock->now_ms);
 }
 
 void sherd_work_queues_resolve_later(struct sherd_work_queues *queues,

@@ -46,6 +46,9 @@ void sherd_work_queues_repair_later(struct sherd_work_queues *queues,
 /* Whether this node knows of keys that lack a shard. A restart would lose that knowledge. */
 bool sherd_work_queues_has_repairs(const struct sherd_work_queues *queues);
 
+/* Whether there is more to repair than keys that a node missed a moment ago. */
+bool sherd_work_queues_has_overdue_repairs(const struct sherd_work_queues *queues);
+
 /* Queues an undecided entry, for the resolver to finish unless it is decided in time. */
 void sherd_work_queues_resolve_later(struct sherd_work_queues *queues,
                                      const struct sherd_store_key *key, struct sherd_ballot ballot);

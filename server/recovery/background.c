@@ -129,8 +129,11 @@ static void note_seen(struct sherd_background *b)
 
 static void note_backlog(struct sherd_background *b)
 {
-    atomic_store(&b->turn.signals->backlog,
-                 sherd_sweep_backlog(b->sweep) + sherd_recovery_backlog(b->recovery));
+    uint32_t partitions = sherd_recovery_backlog(b->recovery);
+
+    atomic_store(&b->turn.signals->is_backlog_new,
+                 partitions == 0 && !sherd_sweep_has_overdue_repairs(b->sweep));
+    atomic_store(&b->turn.signals->backlog, sherd_sweep_backlog(b->sweep) + partitions);
 }
 
 static void take_census(struct sherd_background *b)

@@ -17,11 +17,12 @@ enum {
     PATIENCE_MS = 60000,    /* by then a silent holder has mostly been replaced */
     FAILING_KEYS_MAX = 256, /* in a longer queue a key is left to a pass after FAILURES_MAX */
     FAILURES_MAX = 2,
+    OVERDUE_MS = 2500, /* by then a key has had four tries */
 };
 
 struct repair {
     struct sherd_repairs *queue;
-    uint64_t hash, since_ms, due_ms;
+    uint64_t hash, added_ms, since_ms, due_ms;
     uint32_t again_ms, value_size, failures;
     bool used, running;
     bool again; /* asked for once more while it runs: it may have passed by what is missing now */
@@ -55,6 +56,16 @@ void sherd_repairs_free(struct sherd_repairs *q)
 bool sherd_repairs_has_room(const struct sherd_repairs *q) { return q->count < KEYS_MAX; }
 
 uint32_t sherd_repairs_count(const struct sherd_repairs *q) { return q->count; }
+
+bool sherd_repairs_has_overdue(const struct sherd_repairs *q)
+{
+    for (unsigned i = 0, left = q->count; left > 0; i++) {
+        if (!q->keys[i].used) continue;
+        if (q->keys[i].added_ms + OVERDUE_MS < q->now_ms) return true;
+        left--;
+    }
+    return false;
+}
 
 static struct repair *find(struct sherd_repairs *q, struct sherd_bytes key, uint64_t hash)
 {
@@ -103,6 +114,7 @@ void sherd_repairs_add(struct sherd_repairs *q, struct sherd_bytes key, uint32_t
     memcpy(copy, key.data, key.size);
     *r = (struct repair){.queue = q,
                          .hash = hash,
+                         .added_ms = t->now_ms,
                          .since_ms = t->now_ms,
                          .due_ms = t->now_ms,
                          .again_ms = AGAIN_MS,

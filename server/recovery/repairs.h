@@ -27,4 +27,7 @@ void sherd_repairs_turn(struct sherd_repairs *q, const struct sherd_sealed *seal
 /* Keys queued or being repaired. */
 uint32_t sherd_repairs_count(const struct sherd_repairs *q);
 
+/* Whether a key had been queued for longer than a repair normally takes, at the last turn. */
+bool sherd_repairs_has_overdue(const struct sherd_repairs *q);
+
 #endif

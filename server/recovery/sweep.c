@@ -117,6 +117,11 @@ uint32_t sherd_sweep_backlog(const struct sherd_sweep *s)
     return sherd_repairs_count(s->repairs);
 }
 
+bool sherd_sweep_has_overdue_repairs(const struct sherd_sweep *s)
+{
+    return sherd_repairs_has_overdue(s->repairs);
+}
+
 /* Pages */
 
 static void on_page(void *context, const struct sherd_answer *answer)

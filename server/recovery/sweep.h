@@ -18,5 +18,6 @@ uint32_t sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *seal
 
 /* Keys known to need a repair. */
 uint32_t sherd_sweep_backlog(const struct sherd_sweep *s);
+bool sherd_sweep_has_overdue_repairs(const struct sherd_sweep *s);
 
 #endif

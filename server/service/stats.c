@@ -290,6 +290,8 @@ char *sherd_node_stats_json(const struct sherd_node_stats *s, const struct sherd
     /* What is on its way to the background is still to be repaired. */
     json_object_set_new(out, "repair_list",
                         number(s->queues->repair.count + (s->queues->has_repair_page ? 1 : 0)));
+    json_object_set_new(out, "repairs_overdue",
+                        json_boolean(sherd_work_queues_has_overdue_repairs(s->queues)));
     json_object_set_new(out, "rescan_partitions", number(rescans(s)));
     json_object_set_new(out, "counters", counters_json(s));
     json_object_set_new(out, "recovery", recovery_json(s));

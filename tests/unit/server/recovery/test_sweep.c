@@ -135,6 +135,21 @@ static void a_repair_is_tried_until_it_succeeds(void **state)
     assert_int_equal(w->progress.repaired, 1);
 }
 
+static void a_repair_is_overdue_only_while_it_takes_long(void **state)
+{
+    struct world *w = *state;
+
+    add_to_page(w, 0, 0);
+    answer_lists(w, SHERD_LIST_REPAIR);
+    fake_finish(w->engine, SHERD_NO_QUORUM);
+    pass_time(w, 1000);
+    assert_false(sherd_sweep_has_overdue_repairs(w->sweep));
+    pass_time(w, 2000);
+    assert_true(sherd_sweep_has_overdue_repairs(w->sweep));
+    fake_finish(w->engine, SHERD_OK);
+    assert_false(sherd_sweep_has_overdue_repairs(w->sweep));
+}
+
 /* What was written while a repair ran may lack a shard that the repair did not see missing. */
 static void a_key_listed_while_it_is_repaired_is_repaired_again(void **state)
 {
@@ -408,6 +423,7 @@ int main(void)
         CASE(a_page_is_asked_for_again_only_when_due),
         CASE(a_broken_page_is_dropped),
         CASE(a_repair_is_tried_until_it_succeeds),
+        CASE(a_repair_is_overdue_only_while_it_takes_long),
         CASE(a_key_listed_while_it_is_repaired_is_repaired_again),
         CASE(a_repair_waits_for_silent_holders),
         CASE(a_repair_that_is_repeated_is_tried_again_soon),
