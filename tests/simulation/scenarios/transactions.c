@@ -185,7 +185,10 @@ static void note_order(struct sim_transaction *x)
         const struct sherd_transaction_key *key = &x->keys[i];
         /* What is written takes the place of what is there now: a deletion, maybe, of a value that
          * came later than the transaction has seen none. */
-        if (key->reads && (key->existed || (!key->writes && sherd_ballot_is_zero(key->absence))))
+        bool may_have_changed =
+            key->writes || (!sherd_ballot_is_zero(key->absence) && c->key[x->key[i]].was_collected);
+
+        if (key->reads && (key->existed || !may_have_changed))
             note_read(c, x->order, x->key[i], key->read);
         if (key->writes) order_touch(&c->order, x->order, x->key[i], true, key->ballot);
     }
