@@ -102,7 +102,7 @@ static bool collect_once(struct gateway_job *job)
 static unsigned read_keys(struct fixture *f, size_t count, bool (*run_job)(struct gateway_job *))
 {
     static char names[MANY_KEYS][8];
-    static struct gateway_key keys[MANY_KEYS];
+    struct gateway_key *keys = test_calloc(count, sizeof(*keys));
     struct gateway_job job = {
         .keys = keys, .key_count = count, .lane_count = count, .run = run_job};
 
@@ -118,6 +118,7 @@ static unsigned read_keys(struct fixture *f, size_t count, bool (*run_job)(struc
 
     unsigned validations = batch->validations;
     gateway_batch_free(batch);
+    test_free(keys);
     return validations;
 }
 
