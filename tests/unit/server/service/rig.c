@@ -2,12 +2,34 @@
 
 #include <stdlib.h>
 
-static void init_requests(struct rig *s, const struct sherd_conf *conf,
-                          struct sherd_signals *signals)
+static void init_stats(struct rig *s, const struct sherd_conf *conf, struct sherd_signals *signals)
 {
     static const struct sherd_progress no_progress;
     static const struct sherd_access no_keys;
 
+    s->activity.namespaces = &s->node.partitions.namespaces;
+    s->stats = (struct sherd_node_stats){
+        .conf = conf,
+        .access = &no_keys,
+        .progress = &no_progress,
+        .signals = signals,
+        .clock = &s->node.clock,
+        .partitions = &s->node.partitions,
+        .stores = &s->node.stores,
+        .metadata = &s->node.metadata,
+        .records = &s->node.records,
+        .queues = &s->node.queues,
+        .budget = &s->budget,
+        .scrub = &s->scrub,
+        .activity = &s->activity,
+        .counters = &s->node.counters,
+    };
+}
+
+static void init_requests(struct rig *s, const struct sherd_conf *conf,
+                          struct sherd_signals *signals)
+{
+    init_stats(s, conf, signals);
     s->replies = (struct sherd_replies){
         .partitions = &s->node.partitions,
         .clock = &s->node.clock,
@@ -24,23 +46,6 @@ static void init_requests(struct rig *s, const struct sherd_conf *conf,
         .records = &s->node.records,
         .queues = &s->node.queues,
         .changes = &s->changes,
-        .counters = &s->node.counters,
-    };
-    s->activity.namespaces = &s->node.partitions.namespaces;
-    s->stats = (struct sherd_node_stats){
-        .conf = conf,
-        .access = &no_keys,
-        .progress = &no_progress,
-        .signals = signals,
-        .clock = &s->node.clock,
-        .partitions = &s->node.partitions,
-        .stores = &s->node.stores,
-        .metadata = &s->node.metadata,
-        .records = &s->node.records,
-        .queues = &s->node.queues,
-        .budget = &s->budget,
-        .scrub = &s->scrub,
-        .activity = &s->activity,
         .counters = &s->node.counters,
     };
     sherd_contention_init(&s->contention, &s->node.clock, &s->replies);
