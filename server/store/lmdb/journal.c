@@ -295,7 +295,8 @@ static int take_oldest(struct sherd_lmdb_journal *j, MDB_cursor *cursor, struct 
 
 /* The longer it is, the more neighbours share a leaf. But what is deleted gives room only when it
  * is merged: so it shrinks when the disk fills. The file keeps the pages that it ever took, so in a
- * small store it is short. */
+ * small store it is short, unless the shards are so small that most of the store is in `records`.
+ */
 static bool is_long(const struct sherd_lmdb_journal *j, uint64_t room)
 {
     MDB_stat stat;
@@ -303,6 +304,8 @@ static bool is_long(const struct sherd_lmdb_journal *j, uint64_t room)
 
     if (mdb_stat(j->env->txn, j->env->journal, &stat) != 0) return false;
     bytes = (uint64_t)(stat.ms_leaf_pages + stat.ms_overflow_pages) * stat.ms_psize;
+    if (j->space->record_bytes > j->space->segment_bytes)
+        most = MAX(most, 2 * (j->space->record_bytes - j->space->segment_bytes));
     most = MIN(MAX(most, j->space->segment_bytes / STORE_PART), j->bytes_max);
     return bytes > most || bytes > room / ROOM_PART || stat.ms_entries > ENTRIES_MAX;
 }
