@@ -40,14 +40,14 @@ struct sherd_signals {
     _Atomic bool is_superseded;      /* the keeper will not listen to this incarnation again */
     _Atomic uint32_t replaced_in;    /* coord/replica/partition.h, as the keeper said last */
     _Atomic bool is_answered;        /* some report was; set after what the keeper said */
+    _Atomic bool has_clock_offset;   /* set after the offset */
     _Atomic int64_t clock_offset_ms; /* sherd_engine_clock_offset() */
-    _Atomic bool has_clock_offset;   /* set after it */
 
     /* Set by the background thread: the state of its work. */
     _Atomic uint64_t backlog;      /* keys and partitions that it must still repair */
-    _Atomic bool is_backlog_new;   /* that has only keys, and none of them has waited long */
     _Atomic uint64_t recover_done; /* how many of `recover_asked` are done */
     _Atomic uint64_t unshed;       /* keys whose parity could not go, since start */
+    _Atomic bool is_backlog_new;   /* the backlog has only keys, and none has waited long */
     _Atomic bool is_evicting;      /* an EVICT job is running */
     /* It has had no write quorum for ten seconds. Kept up only while there is a cache. */
     _Atomic bool is_unwritable[SHERD_PARTITIONS];

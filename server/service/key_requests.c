@@ -144,6 +144,34 @@ static void hide_shards(struct sherd_answer *a)
     a->flags |= SHERD_ANSWER_DAMAGED; /* no value is declared lost for the lack of it */
 }
 
+/* Tells the participant whether the request has space. */
+static enum sherd_space find_space(struct sherd_key_requests *k, const struct sherd_request *r,
+                                   const struct sherd_record *record,
+                                   struct sherd_participant_env *env)
+{
+    enum sherd_space space = sherd_capacity_admit(&k->eviction->capacity, r, record);
+
+    /* Caches evict for the sizes that are noted, so one that cannot fit is left out. */
+    if (r->shard.size > SHERD_SHARD_SMALL_MAX &&
+        (space != SHERD_SPACE_NONE || r->kind != SHERD_PREPARE))
+        sherd_budget_note_size(k->budget, r);
+    env->room = space == SHERD_SPACE_FREE;
+    env->frees_room = !env->room && frees_room(k, r, record);
+    if (!env->room && r->kind == SHERD_INSERT)
+        sherd_signals_note_full(k->signals, k->clock->now_ms);
+    return space;
+}
+
+static void note_answer(struct sherd_key_requests *k, const struct sherd_request *r,
+                        const struct sherd_answer *a)
+{
+    if (a->kind == SHERD_NACK) {
+        count_nack(k, a->reason);
+        sherd_local_clock_note_ballot(k->clock, k->partitions, r->partition, a->max);
+    }
+    if (a->kind == SHERD_ACK && is_new_loss(k, r)) k->counters->lost_values++;
+}
+
 /* Returns whether it was acknowledged. */
 static bool on_key(struct sherd_key_requests *k, struct sherd_request *r, bool is_local,
                    zmq_msg_t *frame, struct sherd_router_reply *reply)
@@ -178,14 +206,7 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     if (r->kind == SHERD_READ && (r->flags & SHERD_SUSPECT) && record.count > 0)
         sherd_records_note_suspect(k->records, &key);
     if (r->kind == SHERD_SETTLE) sherd_asked_keys_add(&k->queues->asked, r->key, &record);
-    space = sherd_capacity_admit(&k->eviction->capacity, r, &record);
-    if (r->shard.size > SHERD_SHARD_SMALL_MAX &&
-        (space != SHERD_SPACE_NONE || r->kind != SHERD_PREPARE))
-        sherd_budget_note_size(k->budget,
-                               r); /* caches evict for it, so not for one that cannot fit */
-    env.room = space == SHERD_SPACE_FREE;
-    env.frees_room = !env.room && frees_room(k, r, &record);
-    if (!env.room && r->kind == SHERD_INSERT) sherd_signals_note_full(k->signals, k->clock->now_ms);
+    space = find_space(k, r, &record, &env);
     cached = sherd_caches_find(k->caches, &key, &record);
     if (is_watched) before = record;
     if (may_commit) stood = sherd_last_commit_of(&record);
@@ -212,10 +233,7 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     note_shards(k, r, &answer);
     if (space == SHERD_SPACE_COMING && is_for_lack_of_space(&answer))
         answer.flags |= SHERD_ANSWER_BUSY;
-    if (answer.kind == SHERD_NACK) count_nack(k, answer.reason);
-    if (answer.kind == SHERD_NACK)
-        sherd_local_clock_note_ballot(k->clock, k->partitions, r->partition, answer.max);
-    if (answer.kind == SHERD_ACK && is_new_loss(k, r)) k->counters->lost_values++;
+    note_answer(k, r, &answer);
     answer.epoch = state->epoch;
     if (answer.entry_count > 0 && reply->buffer.size + SHERD_SHARD_INLINE_MAX > k->budget->copied)
         answer.flags |= SHERD_ANSWER_FRAMED;
