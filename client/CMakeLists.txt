@@ -1,7 +1,8 @@
 include(CMakePackageConfigHelpers)
 
 # Everything of the client but its logs, compiled once.
-sherd_sources(sources base access net value engine engine/cluster engine/operations api api/txn
+sherd_sources(sources base access net value engine engine/cluster engine/operations engine/raft
+  api api/txn
   api/watch)
 list(FILTER sources EXCLUDE REGEX "/base/(log|refusals|test_hooks)\\.c$")
 add_library(sherd_client_objects OBJECT ${sources})

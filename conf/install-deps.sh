@@ -21,7 +21,7 @@ demo="curl redis-tools libmemcached-tools"
 tests="$tests $demo redis-server memcached nodejs node-redis python3
     python3-redis python3-django python3-django-redis python3-pymemcache python3-jsonschema
     openapi-specification openssl python3-jwt python3-cryptography tcpdump
-    prometheus python3-yaml zsh man-db"
+    prometheus python3-yaml zsh man-db etcd-server etcd-client"
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
 compare="$compare redis-tools libmemcached-tools wrk python3" # for bench/gateway.py
 

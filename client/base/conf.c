@@ -72,6 +72,12 @@ static const struct rule {
     {"jwt_audience", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"self", NULL, NULL, 0, SHERD_NODES_MAX - 1},
     {"keeper_dir", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
+    {"etcd", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
+    {"etcd_ca_path", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
+    {"etcd_cert_path", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
+    {"etcd_key_path", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
+    {"etcd_user", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
+    {"etcd_password", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"state_dir", sherd_conf_is_folder, "a path of 1 to 1023 bytes", 0, 0},
     {"store", sherd_conf_is_store, "\"disk\" (or \"lmdb\") or \"memory\"", 0, 0},
     {"sync", sherd_conf_is_sync, "\"always\", or a duration from \"1ms\" to \"60s\"", 0, 0},
@@ -615,7 +621,10 @@ static bool fill_security(cfg_t *cfg, struct sherd_conf *conf)
     return fill_path(cfg, "credential", conf->credential) &&
            fill_path(cfg, "tls_cert_path", gateway->tls_cert_path) &&
            fill_path(cfg, "tls_key_path", gateway->tls_key_path) &&
-           fill_path(cfg, "jwks_path", gateway->jwks_path);
+           fill_path(cfg, "jwks_path", gateway->jwks_path) &&
+           fill_path(cfg, "etcd_ca_path", conf->etcd.ca_path) &&
+           fill_path(cfg, "etcd_cert_path", conf->etcd.cert_path) &&
+           fill_path(cfg, "etcd_key_path", conf->etcd.key_path);
 }
 
 static int fill(cfg_t *cfg, struct sherd_conf *out)
@@ -629,6 +638,9 @@ static int fill(cfg_t *cfg, struct sherd_conf *out)
     copy(conf.cluster, sizeof(conf.cluster), cfg_getstr(cfg, "cluster"));
     copy(conf.keeper, sizeof(conf.keeper), cfg_getstr(cfg, "keeper"));
     copy(conf.keeper_dir, sizeof(conf.keeper_dir), cfg_getstr(cfg, "keeper_dir"));
+    copy(conf.etcd.urls, sizeof(conf.etcd.urls), cfg_getstr(cfg, "etcd"));
+    copy(conf.etcd.user, sizeof(conf.etcd.user), cfg_getstr(cfg, "etcd_user"));
+    copy(conf.etcd.password, sizeof(conf.etcd.password), cfg_getstr(cfg, "etcd_password"));
     copy(conf.state_dir, sizeof(conf.state_dir), cfg_getstr(cfg, "state_dir"));
     copy(conf.store, sizeof(conf.store), sherd_conf_store_of(cfg_getstr(cfg, "store")));
     conf.is_store_unchosen = !is_set(cfg, "store") && !is_set(cfg, "state_dir");
@@ -673,6 +685,12 @@ static cfg_t *new_cfg(void)
         CFG_STR("jwt_audience", "", CFGF_NONE),
         CFG_INT_CB("self", SHERD_CONF_NO_SELF, CFGF_NONE, parse_number),
         CFG_STR("keeper_dir", "", CFGF_NONE),
+        CFG_STR("etcd", "", CFGF_NONE),
+        CFG_STR("etcd_ca_path", "", CFGF_NONE),
+        CFG_STR("etcd_cert_path", "", CFGF_NONE),
+        CFG_STR("etcd_key_path", "", CFGF_NONE),
+        CFG_STR("etcd_user", "", CFGF_NONE),
+        CFG_STR("etcd_password", "", CFGF_NONE),
         CFG_STR("state_dir", "/var/lib/sherd", CFGF_NONE),
         CFG_STR("store", "disk", CFGF_NONE),
         CFG_STR("sync", "always", CFGF_NONE),

@@ -45,6 +45,14 @@ struct sherd_conf_metrics {
     char address[SHERD_CONF_ADDRESS_BYTES_MAX]; /* numeric IPv4 or IPv6, without brackets */
 };
 
+/* How servers reach etcd. "": not set. */
+struct sherd_conf_etcd {
+    char urls[SHERD_CONF_PATH_BYTES_MAX]; /* of its members, separated by commas */
+    char ca_path[SHERD_CONF_PATH_BYTES_MAX];
+    char cert_path[SHERD_CONF_PATH_BYTES_MAX], key_path[SHERD_CONF_PATH_BYTES_MAX];
+    char user[SHERD_CONF_PATH_BYTES_MAX], password[SHERD_CONF_PATH_BYTES_MAX];
+};
+
 struct sherd_conf {
     char cluster[SHERD_CONF_CLUSTER_BYTES_MAX];
     unsigned k, m;                         /* 1 <= k, k + m <= SHERD_SLOTS_MAX */
@@ -66,6 +74,7 @@ struct sherd_conf {
     /* Only servers read the rest. */
     int self;                                   /* id of this node, or SHERD_CONF_NO_SELF */
     char keeper_dir[SHERD_CONF_PATH_BYTES_MAX]; /* "": this node does not carry the keeper */
+    struct sherd_conf_etcd etcd;
     char state_dir[SHERD_CONF_PATH_BYTES_MAX];
     char store[16];               /* "memory" or "lmdb", however the file spells it */
     bool is_store_unchosen;       /* the file sets neither `store` nor `state_dir` */

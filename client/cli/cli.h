@@ -77,6 +77,10 @@ enum cli_option {
     CLI_METRICS,
     CLI_INTERVAL,
     CLI_QUOTA,
+    CLI_ETCD,
+    CLI_ETCD_URLS,
+    CLI_NODE,
+    CLI_ENGINE,
 };
 
 /* A set of options, with one bit for each. options.c asserts that it is wide enough. */
@@ -101,10 +105,11 @@ struct cli_options {
     const char *file, *out, *range, *list, *sums, *prefix, *after; /* NULL: not given */
     const char *code, *store, *sync, *compress, *kind, *evict, *shed_parity, *tier;
     const char *credential, *hosts, *from, *state_dir; /* NULL: not given */
-    bool secure, yes, tables, metrics;
+    const char *etcd_urls, *engine;                    /* NULL: not given */
+    bool secure, yes, tables, metrics, etcd;
     uint64_t timeout_ms; /* 0: not given */
     uint64_t ttl_ms, limit, wait_s, default_ttl_s, interval_ms;
-    uint64_t nodes, base_port, zones, min_shards;
+    uint64_t node, nodes, base_port, zones, min_shards;
     uint64_t max_memory_bytes, recovery_rate_bytes, scrub_rate_bytes, max_value_bytes;
     uint64_t max_disk_bytes, quota_bytes;
     struct cli_attributes attributes;

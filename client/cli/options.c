@@ -134,6 +134,14 @@ static const struct row {
                      "serve metrics and health checks, on the ports after the gateway's"},
     [CLI_QUOTA] = {"quota", SIZE, FIELD(quota_bytes), 0, INT64_MAX, "SIZE",
                    "limit for the size of all values, without parity; 0: none (default)"},
+    [CLI_ETCD] = {"etcd", FLAG, FIELD(etcd), 0, 0, "",
+                  "start three etcd members, which keep the keeper's state"},
+    [CLI_ETCD_URLS] = {"etcd-urls", TEXT, FIELD(etcd_urls), 0, 0, "LIST",
+                       "use the etcd at these addresses: https://HOST:PORT,..."},
+    [CLI_NODE] = {"node", NUMBER, FIELD(node), 0, SHERD_NODES_MAX - 1, "N",
+                  "only for this node (default: the whole cluster)"},
+    [CLI_ENGINE] = {"engine", TEXT, FIELD(engine), 0, 0, "NAME",
+                    "ec (erasure coding; default), or raft (small values, kept in etcd)"},
 };
 /* clang-format on */
 

@@ -34,6 +34,9 @@ enum sherd_evict_policy { SHERD_EVICT_S3FIFO, SHERD_EVICT_LRU, SHERD_EVICT_SIEVE
 /* Where a namespace's shards are kept. A node without a disk store keeps both kinds in memory. */
 enum sherd_tier { SHERD_TIER_DISK, SHERD_TIER_MEMORY };
 
+/* What keeps a namespace's values: the nodes, as shards, or etcd, which replicates them by Raft. */
+enum sherd_strategy { SHERD_STRATEGY_ERASURE, SHERD_STRATEGY_RAFT };
+
 struct sherd_namespace {
     char name[SHERD_NAMESPACE_BYTES_MAX]; /* empty: there is none in this place now */
     uint16_t id;
@@ -45,6 +48,7 @@ struct sherd_namespace {
     uint8_t shed_parity;      /* 1: of a cache: parity of cold values goes before any value */
     uint8_t tier;             /* enum sherd_tier */
     uint8_t min_shards;       /* 0: the default, see sherd_namespace_min_shards() */
+    uint8_t strategy;         /* enum sherd_strategy */
     uint32_t value_bytes_max; /* 0: as large as any */
     uint64_t ttl_ms;          /* of what is written without one; 0: it never expires */
     uint64_t quota_bytes;     /* bounds the sum of its data shards on all nodes; 0: no quota */

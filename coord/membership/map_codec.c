@@ -17,7 +17,7 @@ enum {
     CLUSTER_OFFSET = 8,
     VERSION_OFFSET = 16,
     PEEK_OFFSET = HEAD_BYTES - 2, /* of partition_count, the last field of the head */
-    NAMESPACE_FIXED_BYTES = 33,
+    NAMESPACE_FIXED_BYTES = 34,
     NODE_FIXED_BYTES = 19,
     PARTITION_FIXED_BYTES = 10,
     SLOT_BYTES = 2,   /* who holds it, or held it last */
@@ -25,7 +25,7 @@ enum {
     EPOCH_FIXED_BYTES = 8,
     VOTER_BYTES = 6,
     CHECKSUM_BYTES = 8,
-    REPORT_FIXED_BYTES = 2 + 6 * 8 + 4 + 2 + 1 + 1,
+    REPORT_FIXED_BYTES = 2 + 7 * 8 + 4 + 2 + 1 + 1,
     REPORT_SETS = 5,
     PARTITION_LOST = 1,
     PARTITION_SALVAGE = 2,
@@ -129,6 +129,7 @@ static uint8_t *put_namespace(uint8_t *at, const struct sherd_namespace *ns)
     at = sherd_bytes_put_u8(at, ns->shed_parity);
     at = sherd_bytes_put_u8(at, ns->tier);
     at = sherd_bytes_put_u8(at, ns->min_shards);
+    at = sherd_bytes_put_u8(at, ns->strategy);
     at = sherd_bytes_put_u64(at, ns->quota_bytes);
     at = sherd_bytes_put_u32(at, ns->value_bytes_max);
     at = sherd_bytes_put_u64(at, ns->ttl_ms);
@@ -287,11 +288,13 @@ static bool is_namespace(const struct sherd_map *map, const struct sherd_namespa
     if (ns->name[0] == '\0')
         return ns->id != 0 && ns->k == 0 && ns->m == 0 && ns->kind == 0 && ns->evict == 0 &&
                ns->compress == 0 && ns->shed_parity == 0 && ns->value_bytes_max == 0 &&
-               ns->ttl_ms == 0 && ns->tier == 0 && ns->min_shards == 0 && ns->quota_bytes == 0;
+               ns->ttl_ms == 0 && ns->tier == 0 && ns->min_shards == 0 && ns->quota_bytes == 0 &&
+               ns->strategy == 0;
     return sherd_namespace_is_name(ns->name) && ns->k >= 1 && ns->k + ns->m <= SHERD_SLOTS_MAX &&
            ns->compress <= 1 && ns->kind <= SHERD_CACHE && ns->evict <= SHERD_EVICT_SIEVE &&
            ns->shed_parity <= (ns->kind == SHERD_CACHE) && ns->id < map->namespaces.next_id &&
            ns->quota_bytes <= INT64_MAX && ns->tier <= SHERD_TIER_MEMORY &&
+           ns->strategy <= SHERD_STRATEGY_RAFT &&
            sherd_namespace_allows_min_shards(ns, ns->min_shards);
 }
 
@@ -309,6 +312,7 @@ static void take_namespace(struct sherd_bytes_reader *b, uint16_t format,
     if (format > MAP_FORMAT_OLDEST) {
         out->tier = sherd_bytes_take_u8(b);
         out->min_shards = sherd_bytes_take_u8(b);
+        out->strategy = sherd_bytes_take_u8(b);
         out->quota_bytes = sherd_bytes_take_u64(b);
     }
     out->value_bytes_max = sherd_bytes_take_u32(b);
@@ -511,6 +515,7 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
     at = sherd_bytes_put_u64(at, r->live);
     at = sherd_bytes_put_u64(at, r->endpoint);
     at = sherd_bytes_put_u64(at, r->serial);
+    at = sherd_bytes_put_u64(at, r->lease_term);
     at = sherd_bytes_put_u32(at, r->term);
     at = sherd_bytes_put_u16(at, r->partitions);
     *at++ = (uint8_t)((r->refuses ? REPORT_REFUSES : 0) | (r->is_full ? REPORT_FULL : 0) |
@@ -546,6 +551,7 @@ int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
     out->live = sherd_bytes_take_u64(&b);
     out->endpoint = sherd_bytes_take_u64(&b);
     out->serial = sherd_bytes_take_u64(&b);
+    out->lease_term = sherd_bytes_take_u64(&b);
     out->term = sherd_bytes_take_u32(&b);
     out->partitions = sherd_bytes_take_u16(&b);
     uint8_t flags = sherd_bytes_take_u8(&b);

@@ -44,6 +44,7 @@ struct sherd_report {
     uint64_t live;        /* the newest version that it knows to be live */
     uint64_t endpoint;    /* hash of the one that it listens on (newcomer.h) */
     uint64_t serial;      /* of its store (server/node/serial.h); 0: that is in memory */
+    uint64_t lease_term;  /* of the keeper's lease, if it could take that over; otherwise 0 */
     uint32_t term;        /* of the map it holds */
     uint16_t partitions;  /* of that map; the sets below have no bits beyond */
     bool is_store_lost;   /* the operator says so of the one that it had before (newcomer.h) */

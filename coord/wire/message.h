@@ -43,10 +43,15 @@ enum sherd_message_kind {
     SHERD_STARTING = 27,  /* a node opens its store; no answer (docs/formats.md) */
     SHERD_SET_USER = 28,  /* body: a roster of one user; answer USERS, with its record, or NACK */
     /* to a node */
-    SHERD_USAGE = 29, /* body: what a client has done (usage.h); it wants no answer */
+    SHERD_USAGE = 29,       /* body: what a client has done (usage.h); it wants no answer */
+    SHERD_FIND_KEEPER = 30, /* answer RESULT: where the keeper is, or an empty body */
     /* Wait up to `since` ms for a turn on the key, or leave its queue if that is 0 (PROTOCOL 3.5).
      * `ballot` names the operation. The answer is an ACK when the turn has come, or a NACK. */
     SHERD_QUEUE = 31,
+    SHERD_RAFT = 48, /* body: an operation on a key that etcd holds; answer RESULT */
+    /* to the keeper */
+    SHERD_CONFIGURE = 49, /* body: a change of a setting; answer SEALED or NACK */
+    SHERD_MIGRATE = 50,   /* move the keeper's state to etcd; answer RESULT: why not, or nothing */
     /* answers */
     SHERD_ACK = 32,
     SHERD_NACK = 33,
@@ -61,6 +66,7 @@ enum sherd_message_kind {
     SHERD_STATS_ARE = 42,
     SHERD_HEARD = 43, /* with the highest serial heard of the store (PROTOCOL 7.13) */
     SHERD_USERS = 44,
+    SHERD_RESULT = 45, /* with a body whose form depends on the request */
     /* The proposals, as entries without metadata; END if none is missing. Nothing below `max` is
      * accepted any more. */
     SHERD_RECALLED = 46,

@@ -50,6 +50,10 @@ static const uint16_t request_fields[] = {
     [SHERD_STARTING] = KNOWN | SINCE,
     [SHERD_SET_USER] = KNOWN | BODY,
     [SHERD_USAGE] = KNOWN | BODY,
+    [SHERD_FIND_KEEPER] = KNOWN,
+    [SHERD_RAFT] = KNOWN | KEY | BODY,
+    [SHERD_CONFIGURE] = KNOWN | EPOCH | SINCE | BODY,
+    [SHERD_MIGRATE] = KNOWN | EPOCH | SINCE,
 };
 
 enum answer_field { MAP_VERSION = 2, MAX = 4, ENTRIES = 8, ANSWER_BODY = 16, FENCE = 32 };
@@ -69,6 +73,7 @@ static const uint8_t answer_fields[] = {
     [SHERD_STATS_ARE] = KNOWN | ANSWER_BODY,
     [SHERD_HEARD] = KNOWN | ANSWER_BODY,
     [SHERD_USERS] = KNOWN | ANSWER_BODY,
+    [SHERD_RESULT] = KNOWN | ANSWER_BODY,
 };
 
 enum {

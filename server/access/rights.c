@@ -30,6 +30,7 @@ static const struct rule requests[] = {
     [SHERD_LEASE] = {"LEASE",       SHERD_ROLE_READER, KEY_READ,  0},
     [SHERD_PING] = {"PING",        SHERD_ROLE_READER, SERVER,    0},
     [SHERD_GET_MAP] = {"GET_MAP",     SHERD_ROLE_READER, SERVER,    0},
+    [SHERD_FIND_KEEPER] = {"FIND_KEEPER", SHERD_ROLE_READER, SERVER,    0},
     [SHERD_STATS] = {"STATS",       SHERD_ROLE_READER, SERVER,    0},
     [SHERD_GET_USERS] = {"GET_USERS",   SHERD_ROLE_READER, SERVER,    0},
  /* A batch of reads with long keys needs credit too. */
@@ -48,6 +49,8 @@ static const struct rule requests[] = {
     [SHERD_RECOVER] = {"RECOVER",     SHERD_ROLE_ADMIN,  SERVER,    0},
     [SHERD_ACCEPT_LOSS] = {"ACCEPT_LOSS", SHERD_ROLE_ADMIN,  SERVER,    0},
     [SHERD_NAMESPACE] = {"NAMESPACE",   SHERD_ROLE_ADMIN,  SERVER,    0},
+    [SHERD_CONFIGURE] = {"CONFIGURE",   SHERD_ROLE_ADMIN,  SERVER,    0},
+    [SHERD_MIGRATE] = {"MIGRATE",     SHERD_ROLE_ADMIN,  SERVER,    0},
     [SHERD_SET_USER] = {"SET_USER",    SHERD_ROLE_ADMIN,  SERVER,    0},
 
     [SHERD_CONFIRM] = {"CONFIRM",     SHERD_ROLE_NODE,   PARTITION, 0},

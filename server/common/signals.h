@@ -13,6 +13,7 @@
 #include "coord/base/limits.h"
 #include "server/common/bulletin.h"
 #include "server/common/frozen.h"
+#include "server/common/keeper_post.h"
 #include "server/common/sightings.h"
 
 struct sherd_signals {
@@ -63,7 +64,8 @@ struct sherd_signals {
     _Atomic uint64_t rescan_asked[SHERD_PARTITIONS / 64];
 
     struct sherd_sightings sightings; /* between the keeper, if it runs here, and the background */
-    struct sherd_bulletin stats;      /* from the service to the monitor */
+    struct sherd_keeper_post keeper;
+    struct sherd_bulletin stats; /* from the service to the monitor */
 };
 
 /* The keeper or a node has named a serial. If that is its first answer, `opened` is the serial that
