@@ -1,4 +1,4 @@
-/* fields.h - what records of several kinds have in common, for wire.c and page.c alone:
+/* fields.h - what records of several kinds have in common, for the files of this folder alone:
  * ballots, metadata, keys, bodies, shards, entries. put_* writes unchecked, take_* reads checked,
  * as in bytes.h; *_bytes is the exact size of what put_* writes. */
 #ifndef SHERD_COORD_WIRE_FIELDS_H
