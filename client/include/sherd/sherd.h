@@ -553,6 +553,11 @@ enum sherd_ns_tier {
     SHERD_NS_MEMORY,
 };
 
+/* What keeps a namespace's values. RAFT is for small ones, in the cluster's etcd (docs/raft.md). It
+ * has no transactions of several keys, watches or EXPLAIN: those end with UNSUPPORTED. Of struct
+ * sherd_ns it takes only the name, value_max and ttl_ms, and the other members must be zero. */
+enum sherd_ns_engine { SHERD_NS_EC, SHERD_NS_RAFT };
+
 struct sherd_ns {
     char name[SHERD_NS_NAME_SIZE]; /* 1 to 31 of a-z, 0-9, '.', '_', '-'; first a letter or digit */
     uint8_t k, m;                  /* the code; it, kind and evict stay as they are */
@@ -572,6 +577,7 @@ struct sherd_ns {
     /* Limits the size of all values together, after compression and without parity. At the quota a
      * store ends writes with FULL, and a cache evicts. 0: none. */
     uint64_t quota_bytes;
+    enum sherd_ns_engine engine; /* stays as it is */
 };
 
 /* The members of struct sherd_ns that sherd_ns_set() can change. */
@@ -600,8 +606,9 @@ SHERD_API int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *
  * it undoes no change of others. What is in a namespace that is dropped is gone at once and for
  * good; `default` stays. CONFLICT: there is one of this name; NO_NAMESPACE: there is none;
  * NO_QUORUM: fewer nodes are up than the code needs, or too few of `default` (to create or drop),
- * or the keeper is not; FULL: there are 16; BAD_ARGUMENT; UNCERTAIN: it may still come. -EINVAL:
- * the name is too long, or `rules` names none or an unknown one. */
+ * or the keeper is not; FULL: there are 16; BAD_ARGUMENT; UNCERTAIN: it may still come;
+ * UNSUPPORTED: the engine lacks a rule, or is RAFT in a cluster without etcd. -EINVAL: the name is
+ * too long, or `rules` names none or an unknown one. */
 SHERD_API int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns,
                               enum sherd_outcome *outcome);
 SHERD_API int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rules,
