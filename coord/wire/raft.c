@@ -5,7 +5,7 @@
 #include "coord/wire/fields.h"
 
 enum {
-    REQUEST_FIXED_BYTES = 1 + 1 + 4 + 8 + 8 + 4 + 4 + 2,
+    REQUEST_FIXED_BYTES = 1 + 1 + 4 + 8 + 8 + 8 + 4 + 4 + 2,
     RESULT_FIXED_BYTES = 1 + 8 + 8 + 4 + 4 + 4 + 4 + 2,
     ITEMS_BYTES_MAX = SHERD_RAFT_PAGE_KEYS_MAX * SHERD_RAFT_ITEM_BYTES_MAX,
 };
@@ -23,6 +23,7 @@ void sherd_raft_request_encode(const struct sherd_raft_request *r, uint8_t *out)
     at = sherd_bytes_put_u32(at, r->timeout_ms);
     at = sherd_bytes_put_u64(at, r->revision);
     at = sherd_bytes_put_u64(at, r->expires_ms);
+    at = sherd_bytes_put_u64(at, r->from_hash);
     at = put_body(at, r->attributes);
     at = put_body(at, r->value);
     put_key(at, r->after);
@@ -38,7 +39,8 @@ static bool is_consistent(const struct sherd_raft_request *r)
     if ((r->condition == SHERD_RAFT_IF_REVISION) != (r->revision != 0)) return false;
     if (!is_put && (r->expires_ms != 0 || r->attributes.size != 0 || r->value.size != 0))
         return false;
-    return r->revision <= INT64_MAX && (r->after.size == 0 || r->operation == SHERD_RAFT_LIST);
+    if (r->operation != SHERD_RAFT_LIST && (r->after.size != 0 || r->from_hash != 0)) return false;
+    return r->revision <= INT64_MAX;
 }
 
 int sherd_raft_request_decode(struct sherd_bytes body, struct sherd_raft_request *out)
@@ -51,6 +53,7 @@ int sherd_raft_request_decode(struct sherd_bytes body, struct sherd_raft_request
     out->timeout_ms = sherd_bytes_take_u32(&in);
     out->revision = sherd_bytes_take_u64(&in);
     out->expires_ms = sherd_bytes_take_u64(&in);
+    out->from_hash = sherd_bytes_take_u64(&in);
     out->attributes = take_body(&in, SHERD_ATTRIBUTES_BYTES_MAX);
     out->value = take_body(&in, SHERD_RAFT_VALUE_BYTES_MAX);
     out->after = take_key(&in, true);

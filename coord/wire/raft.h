@@ -32,7 +32,8 @@ enum {
 enum sherd_raft_operation {
     SHERD_RAFT_GET,
     SHERD_RAFT_STAT, /* a GET that leaves the value out, but not its attributes */
-    SHERD_RAFT_LIST, /* a page of the keys with a prefix, in the order of their bytes */
+    SHERD_RAFT_LIST, /* a page of the keys with a prefix, in the order of the stores: by the hash of
+                        the nodes' name for the key, then by its bytes */
     SHERD_RAFT_PUT,
     SHERD_RAFT_DELETE,
 };
@@ -51,7 +52,8 @@ struct sherd_raft_request {
     uint64_t revision;   /* IF_REVISION: from 1 to INT64_MAX */
     uint64_t expires_ms; /* PUT: by the cluster's time; 0: never */
     struct sherd_bytes attributes, value; /* PUT */
-    struct sherd_bytes after;             /* LIST: empty, or the `after` of the page before */
+    struct sherd_bytes after;             /* LIST: it begins behind this key of the namespace ... */
+    uint64_t from_hash;                   /* ... or, without one, at this hash */
 };
 
 struct sherd_raft_result {
@@ -59,9 +61,9 @@ struct sherd_raft_result {
     /* Of the value that was read or written, or that a CONFLICT met. A DELETE has its revision. */
     uint64_t revision, expires_ms;
     uint32_t size;
-    struct sherd_bytes attributes, value; /* GET, STAT */
+    struct sherd_bytes attributes, value; /* GET, STAT; also after a CONFLICT of IF_REVISION */
     struct sherd_bytes items;             /* LIST; a page may be empty without being the last */
-    struct sherd_bytes after;             /* LIST: where the next page begins; empty at the end */
+    struct sherd_bytes after; /* LIST: the last key that was looked at; empty at the end */
 };
 
 static inline bool sherd_raft_is_write(uint8_t operation) { return operation >= SHERD_RAFT_PUT; }
