@@ -11,22 +11,40 @@
 #   etcd_pause N, etcd_resume N
 #   etcd_wait                  fails unless a linearizable read succeeds within a minute
 #   etcd_url N                 prints the URL of one member
-#   etcd_ctl ARGUMENT...       runs etcdctl against all members, with the options in $etcd_ctl_options
+#   etcd_post METHOD JSON      prints the reply of the first member that accepts it; curl gets the
+#                              options in $etcd_curl_options
+#   etcd_keys PREFIX           prints the keys that begin so, one a line
 etcd_program=${ETCD:-etcd}
-if ! command -v "$etcd_program" >/dev/null || ! command -v etcdctl >/dev/null; then
-    echo "no etcd or etcdctl"
+if ! command -v "$etcd_program" >/dev/null || ! command -v curl >/dev/null; then
+    echo "no etcd or curl"
     exit 77
 fi
 unset ETCD
 etcd_scheme=http
-etcd_ctl_options=
+etcd_curl_options=
 etcd_urls=
 
 etcd_url() { echo "$etcd_scheme://127.0.0.1:$((etcd_port + 2 * $1))"; }
 etcd_peer_url() { echo "http://127.0.0.1:$((etcd_port + 2 * $1 + 1))"; }
 
-# shellcheck disable=SC2086 # a list of options
-etcd_ctl() { ETCDCTL_API=3 etcdctl --endpoints "$etcd_urls" $etcd_ctl_options "$@"; }
+etcd_post() {
+    for etcd_asked in $etcd_members; do
+        # shellcheck disable=SC2086 # a list of options
+        curl -fs --noproxy '*' -m 3 $etcd_curl_options "$(etcd_url "$etcd_asked")/v3/$1" -d "$2" &&
+            return
+    done
+    return 1
+}
+
+etcd_keys() {
+    etcd_from=$(printf %s "$1" | base64 -w0)
+    etcd_to=$(printf '%s\377' "$1" | base64 -w0)
+    etcd_post kv/range "{\"key\":\"$etcd_from\",\"range_end\":\"$etcd_to\",\"keys_only\":true}" |
+        grep -o '"key": *"[^"]*' | while IFS='"' read -r _ _ _ etcd_key; do
+        echo "$etcd_key" | base64 -d
+        echo
+    done
+}
 
 etcd_start() {
     # shellcheck disable=SC2086 # a list of options
@@ -50,7 +68,7 @@ etcd_kill() {
 
 etcd_wait() {
     etcd_deadline=$(($(date +%s) + 60))
-    until etcd_ctl --command-timeout 2s get health >/dev/null 2>&1; do
+    until etcd_post kv/range '{"key":"AA=="}' >/dev/null; do
         [ "$(date +%s)" -lt $etcd_deadline ] || fail "etcd is down: $(tail -n 3 "$work"/etcd/*.log)"
         sleep 0.1
     done
