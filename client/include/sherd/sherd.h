@@ -554,9 +554,11 @@ enum sherd_ns_tier {
 };
 
 /* What keeps a namespace's values. RAFT is for small ones, in the cluster's etcd (docs/raft.md). It
- * has no transactions of several keys, watches or EXPLAIN: those end with UNSUPPORTED. Of struct
- * sherd_ns it takes only the name, value_max and ttl_ms, and the other members must be zero. */
+ * has no transactions, watches or EXPLAIN: those end with UNSUPPORTED. Of struct sherd_ns it takes
+ * only the name, value_max and ttl_ms. It ignores the code, and the other members must be zero. */
 enum sherd_ns_engine { SHERD_NS_EC, SHERD_NS_RAFT };
+
+#define SHERD_RAFT_VALUE_MAX (256u << 10)
 
 struct sherd_ns {
     char name[SHERD_NS_NAME_SIZE]; /* 1 to 31 of a-z, 0-9, '.', '_', '-'; first a letter or digit */
