@@ -66,6 +66,17 @@ static void on_get_map(struct sherd_requests *q, const struct sherd_request *r,
     sherd_replies_add(q->replies, r, &a, NULL, reply);
 }
 
+static void on_find_keeper(struct sherd_requests *q, const struct sherd_request *r,
+                           struct sherd_router_reply *reply)
+{
+    struct sherd_keeper_news news;
+    struct sherd_answer a = {.kind = SHERD_RESULT};
+
+    sherd_keeper_post_get(&q->signals->keeper, &news);
+    if (news.term != 0) a.body = (struct sherd_bytes){news.endpoint, strlen(news.endpoint)};
+    sherd_replies_add(q->replies, r, &a, NULL, reply);
+}
+
 /* Another node tells the generation of its store. */
 static void on_heartbeat(struct sherd_requests *q, const struct sherd_request *r,
                          const struct sherd_report *report, struct sherd_router_reply *reply)
@@ -178,6 +189,7 @@ static void on_node_request(struct sherd_requests *q, const struct sherd_request
     switch (r->kind) {
     case SHERD_PING: on_ping(q, r, reply); return;
     case SHERD_GET_MAP: on_get_map(q, r, reply); return;
+    case SHERD_FIND_KEEPER: on_find_keeper(q, r, reply); return;
     case SHERD_STATS: on_stats(q, r, rights, reply); return;
     case SHERD_GET_USERS: on_get_users(q, r, rights, reply); return;
     case SHERD_USAGE:

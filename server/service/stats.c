@@ -214,6 +214,25 @@ static json_t *unreached_json(const struct sherd_node_stats *s)
     return nodes;
 }
 
+static json_t *text_or_null(const char *text) { return text[0] ? json_string(text) : NULL; }
+
+/* What this server sees of the keeper's lease. It is null unless the server is a candidate. */
+static json_t *lease_json(const struct sherd_node_stats *s)
+{
+    struct sherd_keeper_news news;
+
+    sherd_keeper_post_get(&s->signals->keeper, &news);
+    if (news.backend == SHERD_BACKEND_NONE) return json_null();
+    /* A path or a shortened message need not be valid UTF-8. */
+    json_t *problem = text_or_null(news.problem);
+    if (news.problem[0] && !problem) problem = json_string("see the log of this node");
+    return json_pack("{s:s,s:o?,s:o?,s:o?,s:o?}", "backend",
+                     news.backend == SHERD_BACKEND_ETCD ? "etcd" : "folder", "term",
+                     news.term ? hex(news.term) : NULL, "holder",
+                     news.term ? number(news.node) : NULL, "endpoint",
+                     news.term ? text_or_null(news.endpoint) : NULL, "problem", problem);
+}
+
 static json_t *tally_json(const char *ns, enum sherd_usage_kind kind, const struct sherd_tally *t)
 {
     json_t *outcomes = json_object(), *buckets = json_array();
@@ -299,6 +318,7 @@ char *sherd_node_stats_json(const struct sherd_node_stats *s, const struct sherd
     json_object_set_new(out, "unreached", unreached_json(s));
     json_object_set_new(out, "namespaces",
                         sherd_namespace_stats_json(s->partitions, s->stores, rights));
+    json_object_set_new(out, "lease", lease_json(s));
     set_activity(out, s, rights);
     json_object_set_new(out, "connections", number(atomic_load(&s->access->connections)));
     if (!s->clock->skew.is_unknown)
