@@ -23,7 +23,7 @@ struct sherd_node_stats {
     const struct sherd_conf *conf;
     const struct sherd_access *access;
     const struct sherd_progress *progress;
-    const struct sherd_signals *signals;
+    struct sherd_signals *signals;
     const struct sherd_local_clock *clock;
     const struct sherd_partitions *partitions;
     const struct sherd_stores *stores;
