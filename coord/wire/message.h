@@ -130,7 +130,8 @@ enum sherd_reason {
     SHERD_REASON_HOME_LOST,  /* STALE: as LOST, of the partition where its transaction is decided */
     SHERD_REASON_DAMAGED,    /* NACK: the shard of a PREPARE or INSERT does not fit its CRC */
     SHERD_REASON_STORE_FULL, /* NACK of PROMISE: no room in the store to keep it */
-    SHERD_REASON_DENIED, /* NACK of any request: its sender has no right to it; nothing was done */
+    SHERD_REASON_DENIED,  /* NACK of any request: its sender has no right to it; nothing was done */
+    SHERD_REASON_NO_ETCD, /* NACK of NAMESPACE: the strategy RAFT needs a cluster on etcd */
 };
 
 enum { SHERD_LIST_RECORDS_MOST = UINT16_MAX }; /* as many as a node ever looks at for a page */

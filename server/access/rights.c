@@ -5,6 +5,7 @@
 #include "coord/base/client_id.h"
 #include "coord/map/decision.h"
 #include "coord/operation/chunk.h"
+#include "coord/wire/raft.h"
 
 const struct sherd_rights sherd_all_rights = {.role = SHERD_ROLE_NODE};
 
@@ -15,6 +16,7 @@ enum scope {
     KEY_WRITE,  /* it changes what is stored under its key */
     PARTITION,  /* it lists the partition that it names */
     KEY_PREFIX, /* it lists the keys that begin with its body */
+    NAMESPACE,  /* it stays within the namespace of its key */
 };
 
 struct rule {
@@ -83,7 +85,10 @@ static const struct rule listings[] = {
 static const struct rule *rule_of(const struct sherd_request *r)
 {
     static const struct rule none;
+    static const struct rule raft_read = {"RAFT", SHERD_ROLE_READER, NAMESPACE, 0};
+    static const struct rule raft_write = {"RAFT", SHERD_ROLE_WRITER, NAMESPACE, 0};
 
+    if (r->kind == SHERD_RAFT) return sherd_raft_body_is_write(r->body) ? &raft_write : &raft_read;
     if (r->kind == SHERD_LIST)
         return r->what < sizeof(listings) / sizeof(*listings) ? &listings[r->what] : &none;
     return r->kind < sizeof(requests) / sizeof(*requests) ? &requests[r->kind] : &none;
@@ -175,7 +180,7 @@ static enum sherd_permission check_partition(const struct sherd_rights *rights,
 }
 
 /* A namespace that the map lacks may be a new one of this user. That is safe to permit, because
- * each key of a page must also pass sherd_rights_may_see(). */
+ * each key of a page must also pass sherd_rights_may_see(), and a RAFT ends with NO_NAMESPACE. */
 static enum sherd_permission check_prefix(const struct sherd_rights *rights,
                                           const struct sherd_namespaces *namespaces,
                                           struct sherd_bytes prefix)
@@ -201,6 +206,7 @@ enum sherd_permission sherd_rights_check(const struct sherd_rights *rights,
     case KEY_WRITE: return check_key(rights, r, rule->scope);
     case PARTITION: return check_partition(rights, namespaces, r->partition);
     case KEY_PREFIX: return check_prefix(rights, namespaces, r->body);
+    case NAMESPACE: return check_prefix(rights, namespaces, r->key);
     }
     return SHERD_FORBIDDEN;
 }
