@@ -42,10 +42,15 @@ void sherd_keeper_file_close(struct sherd_keeper_file *f)
 int sherd_keeper_file_read(const struct sherd_keeper_file *f, uint8_t **bytes, size_t *size,
                            uint64_t *live)
 {
+    return sherd_keeper_file_load(f->directory, bytes, size, live);
+}
+
+int sherd_keeper_file_load(const char *directory, uint8_t **bytes, size_t *size, uint64_t *live)
+{
     uint8_t *data = NULL;
     size_t whole = 0;
 
-    int rc = sherd_whole_file_read(f->directory, "map", HEAD_BYTES + HASH_BYTES, &data, &whole);
+    int rc = sherd_whole_file_read(directory, "map", HEAD_BYTES + HASH_BYTES, &data, &whole);
     if (rc < 0) return rc;
 
     struct sherd_bytes_reader head = sherd_bytes_read((struct sherd_bytes){data, HEAD_BYTES});
@@ -69,21 +74,29 @@ int sherd_keeper_file_read(const struct sherd_keeper_file *f, uint8_t **bytes, s
     return 0;
 }
 
-int sherd_keeper_file_write(const struct sherd_keeper_file *f, struct sherd_bytes encoded,
-                            uint64_t live)
+uint8_t *sherd_keeper_file_encode(struct sherd_bytes encoded, uint64_t live, size_t *size)
 {
-    size_t size = HEAD_BYTES + encoded.size + HASH_BYTES;
-    uint8_t *data = malloc(size), *at = data;
-    int rc;
+    *size = HEAD_BYTES + encoded.size + HASH_BYTES;
 
-    if (!data) return -ENOMEM;
+    uint8_t *data = malloc(*size), *at = data;
+    if (!data) return NULL;
     at = sherd_bytes_put_u32(at, FILE_MAGIC);
     at = sherd_bytes_put_u32(at, FILE_FORMAT);
     at = sherd_bytes_put_u64(at, live);
     at = sherd_bytes_put(at, encoded);
-    sherd_bytes_put_u64(at, sherd_map_hash((struct sherd_bytes){data, size - HASH_BYTES}));
+    sherd_bytes_put_u64(at, sherd_map_hash((struct sherd_bytes){data, *size - HASH_BYTES}));
+    return data;
+}
 
-    rc = sherd_whole_file_write(f->directory, "map", (struct sherd_bytes){data, size});
+int sherd_keeper_file_write(const struct sherd_keeper_file *f, struct sherd_bytes encoded,
+                            uint64_t live)
+{
+    size_t size = 0;
+    uint8_t *data = sherd_keeper_file_encode(encoded, live, &size);
+
+    if (!data) return -ENOMEM;
+
+    int rc = sherd_whole_file_write(f->directory, "map", (struct sherd_bytes){data, size});
     free(data);
     return rc;
 }

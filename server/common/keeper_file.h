@@ -26,6 +26,10 @@ void sherd_keeper_file_close(struct sherd_keeper_file *f);
  * Does not look into the map. */
 int sherd_keeper_file_read(const struct sherd_keeper_file *f, uint8_t **bytes, size_t *size,
                            uint64_t *live);
+int sherd_keeper_file_load(const char *directory, uint8_t **bytes, size_t *size, uint64_t *live);
+
+/* Returns the file's contents, for free(), or NULL without memory. */
+uint8_t *sherd_keeper_file_encode(struct sherd_bytes encoded, uint64_t live, size_t *size);
 
 /* Durable when it returns 0. On failure (negative errno) the file is the old or the new one. */
 int sherd_keeper_file_write(const struct sherd_keeper_file *f, struct sherd_bytes encoded,

@@ -70,11 +70,18 @@ static int write_file(const char *path, struct sherd_bytes contents)
 
 int sherd_whole_file_write(const char *directory, const char *name, struct sherd_bytes contents)
 {
-    char path[PATH_MAX];
     char temporary[PATH_MAX];
 
-    snprintf(path, sizeof(path), "%s/%s", directory, name);
     snprintf(temporary, sizeof(temporary), "%s/%s.new", directory, name);
+    return sherd_whole_file_write_via(temporary, directory, name, contents);
+}
+
+int sherd_whole_file_write_via(const char *temporary, const char *directory, const char *name,
+                               struct sherd_bytes contents)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof(path), "%s/%s", directory, name);
 
     int rc = write_file(temporary, contents);
     if (rc == 0 && rename(temporary, path) < 0) rc = -errno;

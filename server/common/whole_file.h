@@ -14,4 +14,8 @@ int sherd_whole_file_read(const char *directory, const char *name, size_t size_m
  * its owner may read it. Returns 0 or a negative errno. */
 int sherd_whole_file_write(const char *directory, const char *name, struct sherd_bytes contents);
 
+/* The same by way of the path `temporary`, which is on the same file system. */
+int sherd_whole_file_write_via(const char *temporary, const char *directory, const char *name,
+                               struct sherd_bytes contents);
+
 #endif

@@ -26,10 +26,19 @@ struct sherd_lease {
     const struct sherd_lease_backend *backend;
     enum sherd_lease_kind kind;
     char place[SHERD_LEASE_TEXT_SIZE], error[SHERD_LEASE_TEXT_SIZE];
+    char users_name[SHERD_LEASE_NAME_SIZE];
 };
+
+/* The name of a record's file or key. */
+const char *sherd_lease_record_name(const struct sherd_lease *lease,
+                                    enum sherd_lease_record record);
 
 int sherd_folder_lease_open(const struct sherd_conf *conf, bool may_create,
                             struct sherd_lease **out);
 int sherd_etcd_lease_open(const struct sherd_conf *conf, struct sherd_lease **out);
+
+/* The folder's steps of move.h. The first is for the holder of its lease. */
+int sherd_folder_lease_mark_moved(struct sherd_lease *lease);
+int sherd_folder_lease_set_aside(struct sherd_lease *lease);
 
 #endif

@@ -18,7 +18,8 @@
 enum {
     SHERD_LEASE_TTL_MS = 3000,  /* a lease that is not renewed for this long may be taken away */
     SHERD_LEASE_RENEW_MS = 500, /* how often its holder renews it */
-    SHERD_LEASE_RECORD_BYTES_MAX = 64 << 20,
+    SHERD_LEASE_RECORD_BYTES_MAX = 60 << 20,
+    SHERD_LEASE_NAME_SIZE = 48,
 };
 
 enum sherd_lease_kind { SHERD_LEASE_FOLDER, SHERD_LEASE_ETCD };
@@ -55,6 +56,10 @@ int sherd_lease_open(enum sherd_lease_kind kind, const struct sherd_conf *conf, 
 /* Releases the lease if this handle holds it. NULL is allowed. */
 void sherd_lease_close(struct sherd_lease *lease);
 
+/* Call it before the first use of SHERD_RECORD_USERS, whose name is "users" otherwise. Each cluster
+ * key has a record of its own, so a server with the wrong key cannot overwrite the roster. */
+void sherd_lease_name_users(struct sherd_lease *lease, const char *name);
+
 enum sherd_lease_kind sherd_lease_kind_of(const struct sherd_lease *lease);
 
 /* The folder, or etcd's URLs and the prefix, for messages. It contains no password. */
@@ -74,7 +79,7 @@ int sherd_lease_acquire(struct sherd_lease *lease, uint16_t node, uint64_t *term
 int sherd_lease_challenge(struct sherd_lease *lease, uint64_t term);
 
 /* Anybody may read. *bytes is the caller's, for free(). -ENOENT: there is no such record; -EBADMSG:
- * it is damaged; -EPROTONOSUPPORT: a later release wrote it. */
+ * it is damaged; -EPROTONOSUPPORT: a later release wrote it. `live` may be NULL. */
 int sherd_lease_read(struct sherd_lease *lease, enum sherd_lease_record record, uint8_t **bytes,
                      size_t *size, uint64_t *live);
 
