@@ -11,31 +11,47 @@
 
 static bool is_change(const struct sherd_question *q)
 {
-    return q->kind == SHERD_NAMESPACE || q->kind == SHERD_ACCEPT_LOSS;
+    return q->kind == SHERD_NAMESPACE || q->kind == SHERD_ACCEPT_LOSS ||
+           q->kind == SHERD_CONFIGURE || q->kind == SHERD_MIGRATE;
+}
+
+/* A keeper that fails has a successor, which is asked if the request does no harm twice. */
+static void note_no_answer(struct sherd_question *q)
+{
+    if (is_change(q)) q->outcome = SHERD_UNCERTAIN;
+    if (q->node == SHERD_KEEPER && q->kind != SHERD_NAMESPACE)
+        q->is_sent = false;
+    else
+        q->done = true;
 }
 
 static void on_call_done(void *context, const struct sherd_answer *a)
 {
     struct sherd_question *q = context;
 
+    if (!a) {
+        note_no_answer(q);
+        return;
+    }
     /* The node had forgotten this client, which was idle, and did nothing: it is asked again. */
-    if (a && a->kind == SHERD_STALE && a->reason == SHERD_REASON_SESSION) {
+    if (a->kind == SHERD_STALE && a->reason == SHERD_REASON_SESSION) {
         q->is_sent = false;
         return;
     }
     /* The keeper has a map that this client does not know yet: it is asked again, for that one. */
-    if (a && a->kind == SHERD_STALE && a->reason == SHERD_REASON_EPOCH && is_change(q)) {
+    if (a->kind == SHERD_STALE && a->reason == SHERD_REASON_EPOCH && is_change(q) &&
+        !q->is_pinned) {
         q->for_map = a->map_version;
         q->is_sent = false;
         return;
     }
     q->done = true;
-    if (!a && is_change(q)) q->outcome = SHERD_UNCERTAIN;
-    if (!a) return;
+    /* A refusal says nothing of an earlier attempt. */
+    if (a->kind != q->want && q->outcome == SHERD_UNCERTAIN) return;
     q->outcome = a->kind == q->want ? SHERD_OK : SHERD_DENIED;
     q->reason = a->reason;
     q->map_version = a->map_version;
-    if (q->outcome != SHERD_OK || q->want != SHERD_STATS_ARE) return;
+    if (q->outcome != SHERD_OK || (q->want != SHERD_STATS_ARE && q->want != SHERD_RESULT)) return;
     q->text = malloc(a->body.size + 1);
     if (!q->text) {
         q->outcome = SHERD_NO_MEMORY;
@@ -60,6 +76,11 @@ static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t e
                              on_call_done, q);
 }
 
+static bool is_incompatible(const struct sherd_engine *e, const struct sherd_question *q)
+{
+    return sherd_engine_node_refusal(e, q->node) == SHERD_INCOMPATIBLE;
+}
+
 /* Ends a question that could not be sent, if that is due to a refusal. */
 static bool end_if_refused(const struct sherd_engine *e, struct sherd_question *q)
 {
@@ -67,9 +88,10 @@ static bool end_if_refused(const struct sherd_engine *e, struct sherd_question *
 
     if (refusal == SHERD_OK) refusal = sherd_engine_refusal(e);
     if (refusal == SHERD_OK) return false;
+    q->done = true;
+    if (q->outcome == SHERD_UNCERTAIN) return true;
     q->outcome = refusal;
     if (refusal == SHERD_DENIED) q->reason = SHERD_REASON_DENIED;
-    q->done = true;
     return true;
 }
 
@@ -85,7 +107,8 @@ static int send_unsent(struct sherd_client *c, struct sherd_question *list, size
         int rc;
 
         if (q->is_sent) continue;
-        rc = send_one(c, q, end_us);
+        /* A keeper of another release stays connected, and fails each call at once. */
+        rc = is_incompatible(sherd_client_engine(c), q) ? -ENOTCONN : send_one(c, q, end_us);
         if (rc < 0 && rc != -ENOTCONN) return rc;
         q->is_sent = rc == 0 || end_if_refused(sherd_client_engine(c), q);
         left += !q->is_sent;
@@ -105,8 +128,7 @@ static void note_incompatible(const struct sherd_engine *e, struct sherd_questio
                               size_t count)
 {
     for (struct sherd_question *q = list; q < list + count; q++)
-        if (q->outcome != SHERD_OK && sherd_engine_node_refusal(e, q->node) == SHERD_INCOMPATIBLE)
-            q->outcome = SHERD_INCOMPATIBLE;
+        if (q->outcome != SHERD_OK && is_incompatible(e, q)) q->outcome = SHERD_INCOMPATIBLE;
 }
 
 int sherd_nodes_ask(struct sherd_client *c, struct sherd_question *list, size_t count)

@@ -10,16 +10,18 @@ struct sherd_question {
     uint8_t kind, want; /* enum sherd_message_kind: of the request, of the answer hoped for */
     uint16_t node;
     struct sherd_bytes body;
+    bool is_pinned; /* a change that is meant for one map only; for another, DENIED with EPOCH */
     bool is_sent, done;
     uint64_t for_map;           /* of a change: the version that the keeper has named; 0: ours */
     enum sherd_outcome outcome; /* DENIED: another answer, or a refused key; see `reason` */
     uint8_t reason;
     uint64_t map_version; /* of SEALED */
-    char *text;           /* of STATS_ARE; malloc'ed, the caller's */
+    char *text;           /* of STATS_ARE or RESULT; malloc'ed, the caller's */
 };
 
 /* All at once: each waits for its connection first, then for the answer. NO_QUORUM: neither came in
- * time; but UNCERTAIN if a change was sent. A server that refuses this client as a whole is not
+ * time; but UNCERTAIN if a change was sent. A request that a keeper leaves unanswered goes
+ * to its successor, unless it is NAMESPACE. A server that refuses this client as a whole is not
  * waited for: the outcome is INCOMPATIBLE, or DENIED with the reason DENIED. 0, or negative errno.
  */
 int sherd_nodes_ask(struct sherd_client *c, struct sherd_question *list, size_t count);

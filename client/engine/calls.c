@@ -129,7 +129,7 @@ int sherd_calls_make(struct sherd_calls *calls, uint16_t node, const struct sher
     struct sherd_call *call;
     int rc;
 
-    if (node == SHERD_KEEPER) sherd_connector_need_keeper(calls->connector);
+    if (node == SHERD_KEEPER) sherd_connector_need_keeper(calls->connector, timeout_ms);
     p = callee(calls, node);
     if (!p || p->state != SHERD_PEER_READY) return -ENOTCONN;
     if (sherd_message_is_for_keys(r.kind) && sherd_identity_ignores(calls->identity, p))

@@ -123,8 +123,11 @@ static void on_answer(void *owner, struct sherd_peer *p, struct sherd_answer *a,
 {
     struct sherd_routing *rt = owner;
 
+    if (p->node == SHERD_KEEPER) sherd_keeper_search_hear_keeper(&rt->connector->search, a);
     if (a->id & SHERD_ID_CALL) {
         sherd_calls_answer(rt->calls, p, a);
+    } else if (a->id == SHERD_ID_FIND_KEEPER) {
+        sherd_keeper_search_hear_node(&rt->connector->search, rt->peers, a);
     } else if (a->id & SHERD_ID_MAP) {
         if (a->kind == SHERD_MAP) on_map(rt, p, a->body);
     } else {

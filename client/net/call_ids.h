@@ -10,6 +10,8 @@
 #define SHERD_ID_CALL (UINT64_C(1) << 62)
 #define SHERD_ID_MAP  (UINT64_C(1) << 61)
 
+#define SHERD_ID_FIND_KEEPER (SHERD_ID_MAP | 1)
+
 #define SHERD_ID_RESERVE SHERD_ID_PING /* a peer's own, too: PINGs are counted from 1 */
 
 #define SHERD_ID_GENERATION_MASK ((UINT32_C(1) << 29) - 1)

@@ -64,12 +64,24 @@ static uint64_t serial_to_tell(const struct sherd_heartbeat *h)
     return h->is_heard ? atomic_load(&h->signals->serial) : h->opened;
 }
 
+/* The keeper counts this node as a candidate if both see the same lease. */
+static uint64_t lease_term_to_tell(const struct sherd_heartbeat *h)
+{
+    struct sherd_keeper_news news;
+
+    sherd_keeper_post_get(&h->signals->keeper, &news);
+    return news.backend != SHERD_BACKEND_NONE && news.problem[0] == '\0' ? news.term : 0;
+}
+
 static void on_reported(void *context, const struct sherd_answer *answer)
 {
     struct sherd_heartbeat *h = context;
 
     h->reporting = false;
-    if (!answer) return;
+    if (!answer) {
+        h->is_map_wanted = false; /* the next keeper may be another, and says what it wants */
+        return;
+    }
     heard_keeper(h);
     sherd_engine_doubt_keeper(h->engine, answer->kind == SHERD_NACK &&
                                              answer->reason == SHERD_REASON_STRANGER);
@@ -96,6 +108,7 @@ static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)
 
     h->sealed->report.is_sealing = h->sealed->next != NULL;
     h->sealed->report.serial = serial_to_tell(h);
+    h->sealed->report.lease_term = lease_term_to_tell(h);
     h->sealed->report.refuses = atomic_load(&h->signals->refuses);
     h->sealed->report.is_full = t->now_ms < atomic_load(&h->signals->full_until_ms);
     h->sealed->report.pressed_tiers = atomic_load(&h->signals->pressed_tiers);

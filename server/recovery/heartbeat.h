@@ -5,7 +5,10 @@
  * lacks them. Without a keeper nothing stops: a map that a peer shows is fetched from the
  * peers, if this node needs it, and sealed too. A keeper that has lost its file is sent the map
  * when it asks. While the service is stuck, as in a disk that hangs, no report goes out: to the
- * keeper the node is as absent as to clients, and is vacated in time. */
+ * keeper the node is as absent as to clients, and is vacated in time.
+ *
+ * The engine finds the keeper. A change of keeper is like a restart of it: each answer replaces
+ * what the last one said, and only facts about this node's own store outlast it. */
 #ifndef SHERD_SERVER_RECOVERY_HEARTBEAT_H
 #define SHERD_SERVER_RECOVERY_HEARTBEAT_H
 

@@ -17,9 +17,16 @@ int sherd_connector_start(struct sherd_connector *c, const char *const *seeds, s
     return rc;
 }
 
-void sherd_connector_need_keeper(struct sherd_connector *c)
+static struct sherd_keeper_search_env search_env(const struct sherd_connector *c)
 {
-    if (!c->peers->keeper && c->keeper[0]) sherd_peers_connect(c->peers, c->keeper, SHERD_KEEPER);
+    return (struct sherd_keeper_search_env){c->peers, c->current->map, c->keeper, c->self_node};
+}
+
+void sherd_connector_need_keeper(struct sherd_connector *c, uint32_t timeout_ms)
+{
+    struct sherd_keeper_search_env env = search_env(c);
+
+    sherd_keeper_search_need(&c->search, &env, timeout_ms);
 }
 
 void sherd_connector_note_map(struct sherd_connector *c, bool is_first)
@@ -48,8 +55,11 @@ void sherd_connector_connect(struct sherd_connector *c)
 
 void sherd_connector_connect_if_due(struct sherd_connector *c)
 {
+    struct sherd_keeper_search_env env = search_env(c);
+
     if (c->has_new_map || (c->retry_us != 0 && c->retry_us <= c->peers->now_us))
         sherd_connector_connect(c);
+    sherd_keeper_search_turn(&c->search, &env);
 }
 
 void sherd_connector_await_greetings(struct sherd_connector *c)

@@ -7,12 +7,15 @@ enum {
 
 /* A server of another cluster may have taken a node's endpoint. In an epoch of the same number it
  * refuses nothing, though it holds nothing of what was stored. */
-static bool is_unverified(const struct sherd_identity *id, const struct sherd_peer *p)
+bool sherd_identity_is_unverified(const struct sherd_map *map, const struct sherd_peer *p)
 {
-    const struct sherd_map *map = id->current->map;
-
     return map && p->node >= 0 && p->node < map->node_count &&
            map->nodes[p->node].incarnation != p->incarnation && p->cluster != map->cluster;
+}
+
+static bool is_unverified(const struct sherd_identity *id, const struct sherd_peer *p)
+{
+    return sherd_identity_is_unverified(id->current->map, p);
 }
 
 bool sherd_identity_is_reachable(const struct sherd_identity *id, uint16_t node)

@@ -18,6 +18,9 @@ struct sherd_identity {
     bool doubts_keeper;
 };
 
+/* True if the peer stands for a node of the map, which may be NULL, but is unverified. */
+bool sherd_identity_is_unverified(const struct sherd_map *map, const struct sherd_peer *p);
+
 /* True if the node is connected, was not late lately, and is known to be of this cluster. */
 bool sherd_identity_is_reachable(const struct sherd_identity *id, uint16_t node);
 
