@@ -80,10 +80,11 @@ static void apply_flags(struct sherd_server_options *o)
     if (lost && init)
         sherd_daemon_fail(SHERD_EXIT_USAGE, "%s is for a cluster that exists, %s for a new one",
                           lost->origin, init->origin);
-    if (lost && o->conf.keeper_dir[0] == '\0')
-        sherd_daemon_fail(SHERD_EXIT_USAGE,
-                          "%s is for the node that carries the keeper: --keeper-dir DIR",
-                          lost->origin);
+    if (lost && o->conf.keeper_dir[0] == '\0' && o->conf.etcd.urls[0] == '\0')
+        sherd_daemon_fail(
+            SHERD_EXIT_USAGE,
+            "%s is for a server that can be the keeper: set etcd, or --keeper-dir DIR",
+            lost->origin);
 }
 
 static void load(struct sherd_server_options *o, const char *path,

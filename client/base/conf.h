@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "coord/base/limits.h"
+#include "coord/map/settings.h"
 
 enum {
     SHERD_CONF_CLUSTER_BYTES_MAX = 64, /* with the closing zero */
@@ -47,7 +48,8 @@ struct sherd_conf_metrics {
 
 /* How servers reach etcd. "": not set. */
 struct sherd_conf_etcd {
-    char urls[SHERD_CONF_PATH_BYTES_MAX]; /* of its members, separated by commas */
+    char urls[SHERD_CONF_PATH_BYTES_MAX]; /* http(s)://host:port of its members, separated by
+ commas, without blanks or a closing '/' */
     char ca_path[SHERD_CONF_PATH_BYTES_MAX];
     char cert_path[SHERD_CONF_PATH_BYTES_MAX], key_path[SHERD_CONF_PATH_BYTES_MAX];
     char user[SHERD_CONF_PATH_BYTES_MAX], password[SHERD_CONF_PATH_BYTES_MAX];
@@ -56,7 +58,7 @@ struct sherd_conf_etcd {
 struct sherd_conf {
     char cluster[SHERD_CONF_CLUSTER_BYTES_MAX];
     unsigned k, m;                         /* 1 <= k, k + m <= SHERD_SLOTS_MAX */
-    char keeper[SHERD_ENDPOINT_BYTES_MAX]; /* "": none is asked; servers need one */
+    char keeper[SHERD_ENDPOINT_BYTES_MAX]; /* a first guess at its endpoint, or "" */
     struct sherd_conf_node *nodes;         /* in order of id, without gaps */
     size_t node_count;                     /* k + m .. SHERD_NODES_MAX */
     uint32_t partitions;                   /* of `default`: 1..SHERD_DEFAULT_PARTITIONS */
@@ -73,7 +75,7 @@ struct sherd_conf {
 
     /* Only servers read the rest. */
     int self;                                   /* id of this node, or SHERD_CONF_NO_SELF */
-    char keeper_dir[SHERD_CONF_PATH_BYTES_MAX]; /* "": this node does not carry the keeper */
+    char keeper_dir[SHERD_CONF_PATH_BYTES_MAX]; /* "": not set */
     struct sherd_conf_etcd etcd;
     char state_dir[SHERD_CONF_PATH_BYTES_MAX];
     char store[16];               /* "memory" or "lmdb", however the file spells it */
@@ -94,6 +96,9 @@ struct sherd_conf {
      * either: it is 3 seconds, or 0 (no such rule) if the file sets vacate_after_ms. */
     uint32_t cache_after_ms;
     enum sherd_conf_log log_level;
+    /* The run-time settings that the file or an override gives. The fields above hold the values
+     * with which a server starts; server/settings has those that count. */
+    struct sherd_settings settings;
 };
 
 /* Reads the file at `path` and what it includes. On success *out is the caller's, for
@@ -126,8 +131,8 @@ int sherd_conf_load_from(const struct sherd_conf_source *source, struct sherd_co
 const char *sherd_conf_setting_at(size_t index);
 
 /* Does what only a server needs, once its command line has been applied to `conf`: refuses a
- * configuration that chooses no store, and expands a leading '~' in state_dir and keeper_dir.
- * Returns 0, or -EINVAL with one line in `error`. */
+ * configuration that chooses no store or has half of etcd's credentials, and expands a leading '~'
+ * in state_dir and keeper_dir. Returns 0, or -EINVAL with one line in `error`. */
 int sherd_conf_prepare_server(struct sherd_conf *conf, char *error, size_t error_size);
 
 /* NULL and a zeroed one are allowed. */

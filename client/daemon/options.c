@@ -155,8 +155,9 @@ bool sherd_options_parse(const struct sherd_daemon *daemon, int argc, char **arg
     return true;
 }
 
-int sherd_arguments_load(const struct sherd_arguments *arguments, struct sherd_conf_source source,
-                         struct sherd_conf *out, char *error, size_t error_size)
+int sherd_arguments_load_quietly(const struct sherd_arguments *arguments,
+                                 struct sherd_conf_source source, struct sherd_conf *out,
+                                 char *error, size_t error_size)
 {
     struct sherd_conf_override overrides[SHERD_CONF_SETTINGS_MAX];
     char name[SHERD_OPTION_NAME_SIZE];
@@ -173,7 +174,14 @@ int sherd_arguments_load(const struct sherd_arguments *arguments, struct sherd_c
                 (struct sherd_conf_override){setting, given->value, given->origin};
     }
 
-    int rc = sherd_conf_load_from(&source, out, error, error_size);
+    return sherd_conf_load_from(&source, out, error, error_size);
+}
+
+int sherd_arguments_load(const struct sherd_arguments *arguments, struct sherd_conf_source source,
+                         struct sherd_conf *out, char *error, size_t error_size)
+{
+    int rc = sherd_arguments_load_quietly(arguments, source, out, error, error_size);
+
     if (rc == 0) log_configure((int)out->log_level, out->is_log_json);
     return rc;
 }

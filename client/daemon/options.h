@@ -76,6 +76,11 @@ void sherd_argument_withdraw(struct sherd_argument *argument);
 int sherd_arguments_load(const struct sherd_arguments *arguments, struct sherd_conf_source source,
                          struct sherd_conf *out, char *error, size_t error_size);
 
+/* The same, but it leaves the log alone. Any thread may call it, at any time. */
+int sherd_arguments_load_quietly(const struct sherd_arguments *arguments,
+                                 struct sherd_conf_source source, struct sherd_conf *out,
+                                 char *error, size_t error_size);
+
 /* Reports why the daemon cannot start, as JSON if the log is, and exits with `code`. */
 _Noreturn void sherd_daemon_fail(int code, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

@@ -15,11 +15,13 @@
 
 #include "coord/base/quorum.h"
 #include "coord/map/namespace.h"
+#include "coord/map/settings.h"
 
 enum {
     SHERD_NO_NODE = UINT16_MAX,
     SHERD_TERM_GAP = 1000000, /* versions that a new term leaves to maps which it never saw */
     SHERD_NAMESPACE_GAP = 64, /* ... and numbers of namespaces: clients may know them */
+    SHERD_FILED_LISTS = 8,
 };
 
 struct sherd_node {
@@ -31,6 +33,8 @@ struct sherd_node {
     bool has_disk;        /* its store outlives the process */
     char endpoint[SHERD_ENDPOINT_BYTES_MAX];
     char zone[SHERD_ZONE_BYTES_MAX];
+    struct sherd_settings settings; /* from `sherd config set --node`; no shared ones */
+    uint64_t configured; /* digest of the shared settings in its configuration, as last reported */
 };
 
 /* Who voted in one epoch. An incarnation is a number that the keeper gives to one node's memory of
@@ -69,7 +73,12 @@ struct sherd_map {
     uint32_t term_before; /* 0: there was none */
     uint32_t next_incarnation;
     uint16_t node_count;
-    uint16_t partition_count; /* of all namespaces */
+    uint16_t partition_count;          /* of all namespaces */
+    uint64_t filed[SHERD_FILED_LISTS]; /* digests of the node lists that keepers took from their
+                                          configuration files; 0: none */
+    struct sherd_settings settings;    /* from `sherd config set` */
+    struct sherd_settings configured;  /* the shared settings of the server whose configuration
+                                          changed them last */
     struct sherd_namespaces namespaces;
     struct sherd_node nodes[SHERD_NODES_MAX];
     struct sherd_partition partitions[]; /* partition_count of them */
@@ -85,6 +94,22 @@ static inline void sherd_map_copy(struct sherd_map *to, const struct sherd_map *
 {
     memcpy(to, from, offsetof(struct sherd_map, nodes) + from->node_count * sizeof(from->nodes[0]));
     memcpy(to->partitions, from->partitions, from->partition_count * sizeof(from->partitions[0]));
+}
+
+/* The value of a shared setting, on which all servers and clients with this map agree. `map` may
+ * be NULL. */
+static inline uint64_t sherd_map_setting(const struct sherd_map *map, enum sherd_setting_id id)
+{
+    if (map && sherd_settings_has(&map->settings, id)) return map->settings.values[id];
+    if (map && sherd_settings_has(&map->configured, id)) return map->configured.values[id];
+    return sherd_setting_default(id);
+}
+
+/* The TTL of what is written to `ns` without one; 0: it never expires. */
+static inline uint64_t sherd_map_default_ttl_ms(const struct sherd_map *map,
+                                                const struct sherd_namespace *ns)
+{
+    return ns->ttl_ms != 0 ? ns->ttl_ms : sherd_map_setting(map, SHERD_SETTING_DEFAULT_TTL);
 }
 
 /* Whether it is the first map of a keeper that had lost its file (takeover.h). */

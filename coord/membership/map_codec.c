@@ -12,13 +12,15 @@
 enum {
     MAP_MAGIC = 0x70616d73, /* "smap" */
     MAP_FORMAT = 3,
-    MAP_FORMAT_OLDEST = 2, /* lacks tier, min_shards, has_disk and salvage */
+    MAP_FORMAT_OLDEST = 2, /* lacks tier, min_shards, has_disk, salvage and the settings */
     HEAD_BYTES = 58,
     CLUSTER_OFFSET = 8,
     VERSION_OFFSET = 16,
     PEEK_OFFSET = HEAD_BYTES - 2, /* of partition_count, the last field of the head */
     NAMESPACE_FIXED_BYTES = 34,
-    NODE_FIXED_BYTES = 19,
+    NODE_FIXED_BYTES = 27,
+    SETTINGS_FIXED_BYTES = 4,
+    SETTINGS_BYTES_MAX = SETTINGS_FIXED_BYTES + 8 * SHERD_SETTINGS,
     PARTITION_FIXED_BYTES = 10,
     SLOT_BYTES = 2,   /* who holds it, or held it last */
     HOLDER_BYTES = 4, /* of a slot that is held: the incarnation */
@@ -36,7 +38,8 @@ enum {
 static const uint64_t version_max = UINT32_MAX - 1;
 static const uint32_t next_incarnation_max = UINT32_MAX - SHERD_PARTITIONS * SHERD_SLOTS_MAX;
 
-_Static_assert(REPORT_FIXED_BYTES + REPORT_SETS * SHERD_PARTITIONS / 8 + SHERD_PARTITIONS <=
+_Static_assert(REPORT_FIXED_BYTES + SETTINGS_BYTES_MAX + REPORT_SETS * SHERD_PARTITIONS / 8 +
+                       SHERD_PARTITIONS <=
                    (int)SHERD_REPORT_BYTES_MAX,
                "the limit in the header holds");
 _Static_assert(2 + NAMESPACE_FIXED_BYTES + SHERD_NAMESPACE_BYTES_MAX <=
@@ -61,6 +64,11 @@ static struct sherd_bytes text_of(const char *text, size_t size_max)
     return (struct sherd_bytes){text, size};
 }
 
+static size_t settings_bytes(const struct sherd_settings *s)
+{
+    return SETTINGS_FIXED_BYTES + (size_t)sherd_slots_count(s->given) * sizeof(s->values[0]);
+}
+
 /* Of a namespace that was dropped nothing is said. */
 static size_t partition_bytes(const struct sherd_partition *p)
 {
@@ -79,7 +87,8 @@ static size_t partition_bytes(const struct sherd_partition *p)
 
 size_t sherd_map_encoded_max(const struct sherd_map *map)
 {
-    size_t size = HEAD_BYTES + CHECKSUM_BYTES;
+    size_t size = HEAD_BYTES + sizeof(map->filed) + settings_bytes(&map->settings) +
+                  settings_bytes(&map->configured) + CHECKSUM_BYTES;
 
     SHERD_ASSERT(map->node_count <= SHERD_NODES_MAX && map->partition_count <= SHERD_PARTITIONS);
     SHERD_ASSERT(map->namespaces.count >= 1 && map->namespaces.count <= SHERD_NAMESPACES_MAX);
@@ -88,10 +97,20 @@ size_t sherd_map_encoded_max(const struct sherd_map *map)
                 text_of(map->namespaces.list[i].name, SHERD_NAMESPACE_BYTES_MAX).size;
     for (uint16_t i = 0; i < map->node_count; i++)
         size += NODE_FIXED_BYTES + text_of(map->nodes[i].endpoint, SHERD_ENDPOINT_BYTES_MAX).size +
-                text_of(map->nodes[i].zone, SHERD_ZONE_BYTES_MAX).size;
+                text_of(map->nodes[i].zone, SHERD_ZONE_BYTES_MAX).size +
+                settings_bytes(&map->nodes[i].settings);
     for (uint16_t i = 0; i < map->partition_count; i++)
         size += partition_bytes(&map->partitions[i]);
     return size;
+}
+
+static uint8_t *put_settings(uint8_t *at, const struct sherd_settings *s)
+{
+    at = sherd_bytes_put_u16(at, s->given);
+    at = sherd_bytes_put_u16(at, s->from_option);
+    for (enum sherd_setting_id id = 0; id < SHERD_SETTINGS; id++)
+        if (sherd_settings_has(s, id)) at = sherd_bytes_put_u64(at, s->values[id]);
+    return at;
 }
 
 static uint8_t *put_head(uint8_t *at, const struct sherd_map *map)
@@ -144,7 +163,9 @@ static uint8_t *put_node(uint8_t *at, const struct sherd_node *n)
     at = sherd_bytes_put_u32(at, n->since);
     at = sherd_bytes_put_u8(at, n->has_disk);
     at = put_text(at, text_of(n->endpoint, SHERD_ENDPOINT_BYTES_MAX));
-    return put_text(at, text_of(n->zone, SHERD_ZONE_BYTES_MAX));
+    at = put_text(at, text_of(n->zone, SHERD_ZONE_BYTES_MAX));
+    at = sherd_bytes_put_u64(at, n->configured);
+    return put_settings(at, &n->settings);
 }
 
 static uint8_t *put_epoch(uint8_t *at, const struct sherd_epoch *e)
@@ -190,6 +211,10 @@ size_t sherd_map_encode(const struct sherd_map *map, uint8_t *out, size_t capaci
         at = put_node(at, &map->nodes[i]);
     for (uint16_t i = 0; i < map->partition_count; i++)
         at = put_partition(at, &map->partitions[i]);
+    for (size_t i = 0; i < SHERD_FILED_LISTS; i++)
+        at = sherd_bytes_put_u64(at, map->filed[i]);
+    at = put_settings(at, &map->settings);
+    at = put_settings(at, &map->configured);
     at = sherd_bytes_put_u64(at, XXH3_64bits(out, (size_t)(at - out)));
     SHERD_ASSERT(at == out + size);
     return size;
@@ -267,6 +292,29 @@ static void take_head(struct sherd_bytes_reader *b, struct sherd_map *map)
                                map->next_incarnation <= next_incarnation_max &&
                                is_count(map->namespaces.count, SHERD_NAMESPACES_MAX) &&
                                is_count(map->node_count, SHERD_NODES_MAX));
+}
+
+/* `out` is zero. Only the settings from `first` to before `end` may be given. */
+static void take_settings(struct sherd_bytes_reader *b, enum sherd_setting_id first,
+                          enum sherd_setting_id end, struct sherd_settings *out)
+{
+    uint16_t given = sherd_bytes_take_u16(b);
+
+    out->from_option = sherd_bytes_take_u16(b);
+    for (enum sherd_setting_id id = first; id < end; id++) {
+        if ((given >> id & 1) == 0) continue;
+        sherd_settings_set(out, id, sherd_bytes_take_u64(b));
+        sherd_bytes_require(b, sherd_setting_allows(id, out->values[id]));
+    }
+    sherd_bytes_require(b, out->given == given && (out->from_option & ~given) == 0);
+}
+
+static void take_tail(struct sherd_bytes_reader *b, struct sherd_map *map)
+{
+    for (size_t i = 0; i < SHERD_FILED_LISTS; i++)
+        map->filed[i] = sherd_bytes_take_u64(b);
+    take_settings(b, 0, SHERD_SETTINGS, &map->settings);
+    take_settings(b, SHERD_SETTING_FIRST_SHARED, SHERD_SETTINGS, &map->configured);
 }
 
 /* `out` is zero, and stays zero-terminated. */
@@ -358,6 +406,9 @@ static void take_node(struct sherd_bytes_reader *b, uint16_t format, uint16_t in
     take_text(b, out->endpoint, SHERD_ENDPOINT_BYTES_MAX);
     take_text(b, out->zone, SHERD_ZONE_BYTES_MAX);
     sherd_bytes_require(b, out->id == index && has_disk <= 1);
+    if (format == MAP_FORMAT_OLDEST) return;
+    out->configured = sherd_bytes_take_u64(b);
+    take_settings(b, 0, SHERD_SETTING_FIRST_SHARED, &out->settings);
 }
 
 static uint16_t take_node_id(struct sherd_bytes_reader *b, const struct sherd_map *map)
@@ -468,6 +519,7 @@ int sherd_map_decode(struct sherd_bytes in, struct sherd_map *out)
             take_partition(&b, out, ns, &out->partitions[ns->first + i]);
         if (ns->first + ns->partitions == partitions) break;
     }
+    if (format > MAP_FORMAT_OLDEST) take_tail(&b, out);
     return b.broken || sherd_bytes_left(&b) != 0 ? -EBADMSG : 0;
 }
 
@@ -492,6 +544,31 @@ int sherd_namespace_change_decode(struct sherd_bytes in, struct sherd_namespace_
     return b.broken || sherd_bytes_left(&b) != 0 ? -EBADMSG : 0;
 }
 
+/* Changes of settings */
+
+void sherd_setting_change_encode(const struct sherd_setting_change *c,
+                                 uint8_t out[SHERD_SETTING_CHANGE_BYTES])
+{
+    uint8_t *at = sherd_bytes_put_u16(out, c->node);
+
+    at = sherd_bytes_put_u8(at, c->setting);
+    at = sherd_bytes_put_u8(at, c->unsets);
+    sherd_bytes_put_u64(at, c->value);
+}
+
+int sherd_setting_change_decode(struct sherd_bytes in, struct sherd_setting_change *out)
+{
+    if (in.size != SHERD_SETTING_CHANGE_BYTES) return -EBADMSG;
+
+    struct sherd_bytes_reader b = sherd_bytes_read(in);
+    out->node = sherd_bytes_take_u16(&b);
+    out->setting = sherd_bytes_take_u8(&b);
+    uint8_t unsets = sherd_bytes_take_u8(&b);
+    out->unsets = unsets != 0;
+    out->value = sherd_bytes_take_u64(&b);
+    return unsets <= 1 ? 0 : -EBADMSG;
+}
+
 /* Reports */
 
 static uint8_t *put_bits(uint8_t *at, const uint8_t *bits, uint16_t partitions)
@@ -503,7 +580,8 @@ enum { REPORT_REFUSES = 1, REPORT_FULL = 2, REPORT_STORE_LOST = 4, REPORT_SEALIN
 
 size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t capacity)
 {
-    size_t size = REPORT_FIXED_BYTES + REPORT_SETS * ((r->partitions + 7u) / 8) + r->partitions;
+    size_t size = REPORT_FIXED_BYTES + settings_bytes(&r->configured) +
+                  REPORT_SETS * ((r->partitions + 7u) / 8) + r->partitions;
 
     SHERD_ASSERT(r->partitions <= SHERD_PARTITIONS);
     if (capacity < size) return 0;
@@ -527,7 +605,8 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
     at = put_bits(at, r->was_rebuilt, r->partitions);
     at = put_bits(at, r->forgotten, r->partitions);
     at = put_bits(at, r->frozen, r->partitions);
-    sherd_bytes_put(at, (struct sherd_bytes){r->retained, r->partitions});
+    at = sherd_bytes_put(at, (struct sherd_bytes){r->retained, r->partitions});
+    put_settings(at, &r->configured);
     return size;
 }
 
@@ -572,5 +651,6 @@ int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
     take_bits(&b, out->frozen, out->partitions);
     struct sherd_bytes retained = sherd_bytes_take(&b, out->partitions);
     if (retained.size != 0) memcpy(out->retained, retained.data, retained.size);
+    take_settings(&b, SHERD_SETTING_FIRST_SHARED, SHERD_SETTINGS, &out->configured);
     return b.broken || sherd_bytes_left(&b) != 0 ? -EBADMSG : 0;
 }

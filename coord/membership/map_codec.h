@@ -55,10 +55,16 @@ size_t sherd_namespace_change_encode(const struct sherd_namespace_change *c,
                                      uint8_t out[SHERD_NAMESPACE_CHANGE_BYTES_MAX]);
 int sherd_namespace_change_decode(struct sherd_bytes in, struct sherd_namespace_change *out);
 
+/* The body of CONFIGURE. decode: 0 or -EBADMSG; sherd_membership_configure() checks the values. */
+enum { SHERD_SETTING_CHANGE_BYTES = 12 };
+void sherd_setting_change_encode(const struct sherd_setting_change *c,
+                                 uint8_t out[SHERD_SETTING_CHANGE_BYTES]);
+int sherd_setting_change_decode(struct sherd_bytes in, struct sherd_setting_change *out);
+
 /* 0 from encode: no room. decode: 0, or -EBADMSG: another size than it says, a node id beyond
  * SHERD_NODES_MAX, or more partitions than there can be; then *out is undefined. */
 size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t capacity);
 int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out);
-enum { SHERD_REPORT_BYTES_MAX = 2048 };
+enum { SHERD_REPORT_BYTES_MAX = 2176 };
 
 #endif

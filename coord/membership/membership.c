@@ -166,6 +166,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     if (!r->refuses) member->refuses_ms = 0;
     member->is_full = r->is_full;
     member->pressed_tiers = r->pressed_tiers;
+    member->configured = r->configured;
     if (member->full_ms >= m->config.vacate_after_ms)
         member->shunned_until_ms = now_ms + SHUNNED_TIMES * (uint64_t)m->config.vacate_after_ms;
     if (!r->is_full) member->full_ms = 0;
@@ -214,10 +215,57 @@ static bool has_disk(const struct sherd_membership *m, uint16_t node)
                                           : m->map->nodes[node].has_disk;
 }
 
+/* Whether the shared settings in the node's configuration are not those that it had before. Only
+ * such an edit changes the cluster's, so a server that restarts with an outdated file does not. */
+static bool was_reconfigured(const struct sherd_membership *m, uint16_t node)
+{
+    return m->members[node].heard_ms != 0 &&
+           sherd_settings_digest(&m->members[node].configured) != m->map->nodes[node].configured;
+}
+
+static void change_settings(struct sherd_membership *m)
+{
+    const struct sherd_setting_change *c = &m->setting;
+
+    for (uint16_t i = m->map->node_count; i-- > 0;) {
+        if (!was_reconfigured(m, i)) continue;
+        m->next->configured = m->members[i].configured;
+        m->next->nodes[i].configured = sherd_settings_digest(&m->next->configured);
+    }
+    if (!m->has_setting) return;
+
+    struct sherd_settings *settings =
+        c->node == SHERD_NO_NODE ? &m->next->settings : &m->next->nodes[c->node].settings;
+    if (c->unsets)
+        sherd_settings_unset(settings, c->setting);
+    else
+        sherd_settings_set(settings, c->setting, c->value);
+}
+
+enum sherd_reason sherd_membership_configure(struct sherd_membership *m,
+                                             const struct sherd_setting_change *c)
+{
+    bool is_for_node = c->node != SHERD_NO_NODE;
+
+    if (c->setting >= SHERD_SETTINGS || (is_for_node && sherd_setting_is_shared(c->setting)) ||
+        (!c->unsets && !sherd_setting_allows(c->setting, c->value)))
+        return SHERD_REASON_BAD;
+    if (m->map->version == 0 || sherd_takeover_is_under_way(m) || m->has_setting)
+        return SHERD_REASON_SEALING;
+    if (is_for_node && c->node >= m->map->node_count) return SHERD_REASON_MISSING;
+    if (c->setting == SHERD_SETTING_REPLICATION_FACTOR && !c->unsets &&
+        c->value > m->map->node_count)
+        return SHERD_REASON_NODES;
+    m->setting = *c;
+    m->has_setting = true;
+    return SHERD_REASON_NONE;
+}
+
 static void begin_next(struct sherd_membership *m)
 {
     sherd_map_copy(m->next, m->map);
     m->next->version = m->map->version + 1;
+    change_settings(m);
     for (uint16_t i = 0; i < m->map->node_count; i++) {
         m->next->nodes[i].has_disk = has_disk(m, i);
         if (!has_new_life(m, i)) continue;
@@ -305,9 +353,11 @@ static bool is_due(const struct sherd_succession_env *env)
     const struct sherd_membership *m = env->m;
     struct sherd_succession plan;
 
-    if (m->config.republish || m->change.action != 0) return true;
+    if (m->config.republish || m->change.action != 0 || m->has_setting) return true;
     for (uint16_t i = 0; i < m->map->node_count; i++)
-        if (has_new_life(m, i) || has_disk(m, i) != m->map->nodes[i].has_disk) return true;
+        if (has_new_life(m, i) || has_disk(m, i) != m->map->nodes[i].has_disk ||
+            was_reconfigured(m, i))
+            return true;
     for (uint16_t i = 0; i < m->map->partition_count; i++)
         if (sherd_succession_plan(env, i, &plan)) return true;
     return false;
@@ -390,6 +440,7 @@ void sherd_membership_commit(struct sherd_membership *m)
     m->config.republish = false;
     if (makes_or_drops(&m->change)) m->made_or_dropped = m->map->version;
     m->change.action = 0;
+    m->has_setting = false;
     for (uint16_t i = 0; i < m->map->partition_count; i++)
         if (!m->map->partitions[i].lost) m->accepted[i / 8] &= (uint8_t) ~(1u << i % 8);
 }

@@ -52,6 +52,7 @@ struct sherd_report {
     bool is_sealing; /* it has been given a newer map, and may yet seal that */
     bool is_full;    /* lately it had no room for a shard that it is to hold */
     uint8_t pressed_tiers; /* bits by enum sherd_tier: tombstones take space that caches need */
+    struct sherd_settings configured; /* the shared settings in its configuration */
     /* Work finished in the epoch that the partition has in map_version. The node clears these bits
      * of a partition when it seals a map in which the partition has another epoch, or gives the
      * node another incarnation there; a map that changes neither leaves them. */
@@ -92,7 +93,8 @@ struct sherd_member {
     uint64_t refuses_ms;  /* ... for so long */
     bool is_full;         /* likewise */
     uint64_t full_ms;
-    uint8_t pressed_tiers; /* as last reported */
+    uint8_t pressed_tiers;            /* as last reported */
+    struct sherd_settings configured; /* likewise */
     struct sherd_starts starts;
     uint64_t shunned_until_ms;       /* counts as full, though nothing was tried lately */
     uint64_t past[SHERD_PAST_LIVES]; /* incarnations that it had before; a report from one of them
@@ -181,6 +183,8 @@ struct sherd_membership {
     bool is_batch;            /* so does `next` */
     uint8_t accepted[SHERD_PARTITIONS / 8]; /* losses that the operator accepted */
     struct sherd_namespace_change change;   /* to be in the next map */
+    bool has_setting;                       /* likewise ... */
+    struct sherd_setting_change setting;    /* ... this one */
     bool holds[SHERD_NODES_MAX];            /* a slot in `map` */
     uint16_t audit_count;                   /* of `audits`, that are not NONE */
     uint64_t last_audit;                    /* id */
@@ -241,6 +245,12 @@ bool sherd_membership_accept_loss(struct sherd_membership *m);
 enum sherd_reason sherd_membership_change(struct sherd_membership *m,
                                           const struct sherd_namespace_change *change,
                                           uint64_t now_ms);
+
+/* Takes up a change of a setting, for the next map. NONE: it will be in there. Else nothing
+ * changes: BAD (no such setting or value, or a shared one for one node), MISSING (no such node),
+ * NODES (more copies than nodes), SEALING: not now, try again. */
+enum sherd_reason sherd_membership_configure(struct sherd_membership *m,
+                                             const struct sherd_setting_change *change);
 
 /* Whether a map later than `live` still waits for seals (for status). */
 bool sherd_membership_is_sealing(const struct sherd_membership *m);
