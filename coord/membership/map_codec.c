@@ -342,7 +342,7 @@ static bool is_namespace(const struct sherd_map *map, const struct sherd_namespa
            ns->compress <= 1 && ns->kind <= SHERD_CACHE && ns->evict <= SHERD_EVICT_SIEVE &&
            ns->shed_parity <= (ns->kind == SHERD_CACHE) && ns->id < map->namespaces.next_id &&
            ns->quota_bytes <= INT64_MAX && ns->tier <= SHERD_TIER_MEMORY &&
-           ns->strategy <= SHERD_STRATEGY_RAFT &&
+           ns->strategy <= (ns->id == 0 ? SHERD_STRATEGY_ERASURE : SHERD_STRATEGY_RAFT) &&
            sherd_namespace_allows_min_shards(ns, ns->min_shards);
 }
 
@@ -483,7 +483,7 @@ static void take_partition(struct sherd_bytes_reader *b, const struct sherd_map 
     uint32_t slots = sherd_slots_below((uint8_t)(ns->k + ns->m));
 
     sherd_partition_clear(out);
-    if (ns->k == 0) return;
+    if (ns->k == 0 || ns->strategy == SHERD_STRATEGY_RAFT) return; /* nobody holds it */
     out->k = ns->k;
     out->m = ns->m;
     out->voters = sherd_bytes_take_u32(b);
