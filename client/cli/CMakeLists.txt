@@ -2,7 +2,8 @@
 sherd_sources(sources . access data admin control local setup)
 add_executable(sherd_cli ${sources}
   ../access/credential.c
-  ../access/roster.c ../base/conf.c ../base/conf_values.c) # not part of the library's interface
+  ../access/roster.c ../base/conf.c ../base/conf_values.c
+  ../base/conf_settings.c ../../coord/map/settings.c) # not part of the library's interface
 set_target_properties(sherd_cli PROPERTIES OUTPUT_NAME sherd)
 target_include_directories(sherd_cli PRIVATE ${PROJECT_SOURCE_DIR}) # "client/cli/cli.h"
 target_compile_definitions(sherd_cli PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSION}")

@@ -2,7 +2,8 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c ../daemon/*.c ../metrics/*.c)
 list(FILTER sources EXCLUDE REGEX "/main\\.c$")
 add_library(sherd_gateway_core STATIC ${sources} # also for tests
-  ../base/clock.c ../base/conf.c ../base/conf_values.c ../base/log.c ../base/refusals.c)
+  ../base/clock.c ../base/conf.c ../base/conf_values.c
+  ../base/conf_settings.c ../../coord/map/settings.c ../base/log.c ../base/refusals.c)
 target_include_directories(sherd_gateway_core PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(sherd_gateway_core PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSION}")
 target_link_libraries(sherd_gateway_core

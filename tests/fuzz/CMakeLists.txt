@@ -39,6 +39,7 @@ sherd_add_fuzz(store RUNS 1000
   SOURCES ${lmdb_sources} ${server}/common/directory.c ${PROJECT_SOURCE_DIR}/client/base/clock.c
   LINKS sherd_coord sherd_ecc PkgConfig::LMDB PkgConfig::ZMQ)
 sherd_add_fuzz(conf SOURCES ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c
+  ${PROJECT_SOURCE_DIR}/client/base/conf_settings.c
   LINKS sherd_coord PkgConfig::CONFUSE Threads::Threads
   CORPUS conf/sherd.conf conf/local-6.conf)
 
@@ -49,7 +50,8 @@ sherd_sources(cli_sources ${cli} ${cli}/access ${cli}/data ${cli}/admin ${cli}/l
   ${cli}/setup)
 list(APPEND cli_sources
   ${PROJECT_SOURCE_DIR}/client/access/credential.c
-  ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c)
+  ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c
+  ${PROJECT_SOURCE_DIR}/client/base/conf_settings.c)
 set_source_files_properties(${cli_sources} PROPERTIES
   COMPILE_OPTIONS "-include;${CMAKE_CURRENT_SOURCE_DIR}/world_names.h")
 sherd_add_fuzz(cli RUNS 1000
