@@ -9,5 +9,5 @@ target_include_directories(sherd_cli PRIVATE ${PROJECT_SOURCE_DIR}) # "client/cl
 target_compile_definitions(sherd_cli PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSION}")
 target_link_libraries(sherd_cli PRIVATE
   sherd_flags sherd sherd_ecc PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::CZMQ PkgConfig::JANSSON
-  PkgConfig::MD PkgConfig::SODIUM PkgConfig::ZMQ Threads::Threads)
+  PkgConfig::GNUTLS PkgConfig::MD PkgConfig::SODIUM PkgConfig::ZMQ Threads::Threads)
 install(TARGETS sherd_cli COMPONENT cli)

@@ -59,7 +59,7 @@ sherd_add_fuzz(cli RUNS 1000
     ${PROJECT_SOURCE_DIR}/client/value/attributes.c
     ${PROJECT_SOURCE_DIR}/client/access/roster.c ${PROJECT_SOURCE_DIR}/client/access/user.c
   LINKS sherd_coord sherd_ecc PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::CZMQ PkgConfig::JANSSON
-    PkgConfig::MD PkgConfig::SODIUM PkgConfig::ZMQ Threads::Threads)
+    PkgConfig::GNUTLS PkgConfig::MD PkgConfig::SODIUM PkgConfig::ZMQ Threads::Threads)
 target_include_directories(fuzz_cli PRIVATE ${PROJECT_SOURCE_DIR}/client/include)
 target_compile_definitions(fuzz_cli PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSION}")
 set_property(SOURCE ${cli}/main.c APPEND PROPERTY
