@@ -19,6 +19,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/base/conf_settings.h"
 #include "client/base/conf_values.h"
 
 #define LEN(array) (sizeof(array) / sizeof((array)[0]))
@@ -48,7 +49,6 @@ static struct load *current; /* under lock */
 
 #define ENDPOINT "tcp://host:port, in quotes, with a port from 1 to 65535 and no leading zeros"
 #define ADDRESS  "an IP address without a port, such as 127.0.0.1, 0.0.0.0 or ::"
-#define SIZE     "a size such as 64MiB or 1.5G"
 
 /* Formatted by hand: clang-format would align the columns beyond 100. */
 /* clang-format off */
@@ -72,21 +72,14 @@ static const struct rule {
     {"jwt_audience", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"self", NULL, NULL, 0, SHERD_NODES_MAX - 1},
     {"keeper_dir", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
-    {"etcd", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"etcd_ca_path", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"etcd_cert_path", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"etcd_key_path", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"etcd_user", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
-    {"etcd_password", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"state_dir", sherd_conf_is_folder, "a path of 1 to 1023 bytes", 0, 0},
     {"store", sherd_conf_is_store, "\"disk\" (or \"lmdb\") or \"memory\"", 0, 0},
     {"sync", sherd_conf_is_sync, "\"always\", or a duration from \"1ms\" to \"60s\"", 0, 0},
-    {"max_memory", sherd_conf_is_memory, SIZE ", from 1MiB on, or 0", 0, 0},
-    {"max_disk", sherd_conf_is_memory, SIZE ", from 1MiB on, or 0", 0, 0},
-    {"recovery_rate", sherd_conf_is_rate, SIZE ", up to 1024GiB", 0, 0},
-    {"scrub_rate", sherd_conf_is_rate, SIZE ", up to 1024GiB", 0, 0},
     {"vacate_after_ms", NULL, NULL, 1000, 7L * 24 * 3600 * 1000},
-    {"log_level", sherd_conf_is_log_level, "error, warn, info or debug", 0, 0},
     {"log_format", sherd_conf_is_log_format, "text or json", 0, 0},
     {"metrics_port", NULL, NULL, 0, UINT16_MAX},
     {"metrics_address", sherd_conf_is_address, ADDRESS, 0, 0},
@@ -147,19 +140,43 @@ static int check_option(cfg_t *cfg, cfg_opt_t *option)
     return -1;
 }
 
+static int check_setting(cfg_t *cfg, cfg_opt_t *option)
+{
+    const char *text = cfg_opt_getnstr(option, 0), *name = cfg_opt_name(option);
+    enum sherd_setting_id id = sherd_setting_find(name);
+    uint64_t value;
+
+    if (text != NULL && sherd_setting_parse(id, text, &value) == 0) return 0;
+    cfg_error(cfg, "%s = \"%.80s\": must be %s", name, text ? text : "", sherd_setting_must_be(id));
+    return -1;
+}
+
 /* Unlike check_option(), it never repeats the value. */
 static int check_secret(cfg_t *cfg, cfg_opt_t *option)
 {
     const char *text = cfg_opt_getnstr(option, 0), *name = cfg_opt_name(option);
+    size_t size_min = strcmp(name, "jwt_secret") == 0 ? SHERD_CONF_SECRET_BYTES_MIN : 1;
     struct stat file;
 
     if (text != NULL && *text == '\0') return 0;
-    if (text == NULL || !sherd_conf_is_secret(text))
-        cfg_error(cfg, "%s must have %d to 1023 characters", name, SHERD_CONF_SECRET_BYTES_MIN);
+    if (text == NULL || strlen(text) < size_min || !sherd_conf_is_path(text))
+        cfg_error(cfg, "%s must have %zu to 1023 characters", name, size_min);
     else if (current->origin == NULL && stat(cfg->filename, &file) == 0 && (file.st_mode & S_IROTH))
         cfg_error(cfg, "every user of this machine can read %s here; chmod 600 this file", name);
     else
         return 0;
+    return -1;
+}
+
+/* It does not repeat the value either, because a URL can hold a password. */
+static int check_etcd(cfg_t *cfg, cfg_opt_t *option)
+{
+    const char *text = cfg_opt_getnstr(option, 0);
+    char urls[SHERD_CONF_PATH_BYTES_MAX];
+
+    if (text != NULL && sherd_conf_parse_urls(text, urls) == 0) return 0;
+    cfg_error(cfg, "etcd must be URLs such as \"https://host:2379\", in one pair of quotes and "
+                   "separated by commas, without a path or a user (see etcd_user)");
     return -1;
 }
 
@@ -219,10 +236,64 @@ static bool blame(const char *setting)
     return current->origin != NULL;
 }
 
+/* True if a file or an override gave the option a value, even one that equals its default. */
+static bool is_set(cfg_t *cfg, const char *name)
+{
+    return (cfg_getopt(cfg, name)->flags & CFGF_MODIFIED) != 0;
+}
+
+/* Its text has been checked. */
+static uint64_t setting_of(cfg_t *cfg, enum sherd_setting_id id)
+{
+    const char *name = sherd_setting_name(id);
+    uint64_t value = sherd_setting_default(id);
+
+    if (is_set(cfg, name)) sherd_setting_parse(id, cfg_getstr(cfg, name), &value);
+    return value;
+}
+
+/* The number of copies that stands in for `code`, or 0. An override of `code` replaces the file's
+ * replication_factor, as one of replication_factor replaces the file's code. */
+static unsigned copies_of(cfg_t *cfg)
+{
+    if (origin_of("code") && !origin_of("replication_factor")) return 0;
+    return (unsigned)setting_of(cfg, SHERD_SETTING_REPLICATION_FACTOR);
+}
+
+static void code_of(cfg_t *cfg, unsigned *k, unsigned *m)
+{
+    *k = 1;
+    *m = copies_of(cfg) - 1;
+    if (copies_of(cfg) == 0) sherd_parse_code(cfg_getstr(cfg, "code"), k, m);
+}
+
+static int check_code(cfg_t *cfg, unsigned node_count)
+{
+    unsigned copies = copies_of(cfg), k = 0, m = 0;
+    bool is_one_source = !origin_of("code") == !origin_of("replication_factor");
+
+    sherd_parse_code(cfg_getstr(cfg, "code"), &k, &m);
+    if (copies != 0 && is_set(cfg, "code") && is_one_source && (k != 1 || m != copies - 1)) {
+        blame("replication_factor");
+        cfg_error(cfg, "replication_factor = %u means the code 1+%u, but code is %u+%u: keep one",
+                  copies, copies - 1, k, m);
+        return -EINVAL;
+    }
+    code_of(cfg, &k, &m);
+    if (node_count >= k + m) return 0;
+    if (!blame(copies != 0 ? "replication_factor" : "code")) blame("nodes");
+    if (copies != 0)
+        cfg_error(cfg, "replication_factor = %u needs at least %u nodes, there are %u", copies,
+                  copies, node_count);
+    else
+        cfg_error(cfg, "code %u+%u needs at least %u nodes, there are %u", k, m, k + m, node_count);
+    return -EINVAL;
+}
+
 /* What concerns more than one option. */
 static int check_whole(cfg_t *cfg)
 {
-    unsigned count = cfg_size(cfg, "node"), k = 0, m = 0;
+    unsigned count = cfg_size(cfg, "node");
     uint16_t id = 0;
 
     for (unsigned i = 0; i < count; i++) {
@@ -239,22 +310,13 @@ static int check_whole(cfg_t *cfg)
                   cfg_title(node));
         return -EINVAL;
     }
-    if (sherd_parse_code(cfg_getstr(cfg, "code"), &k, &m) != 0 || count < k + m) {
-        if (!blame("code")) blame("nodes");
-        cfg_error(cfg, "code %u+%u needs at least %u nodes, there are %u", k, m, k + m, count);
-        return -EINVAL;
-    }
+    if (check_code(cfg, count) != 0) return -EINVAL;
     if (cfg_getint(cfg, "self") >= (long)count) {
         if (blame("self"))
             cfg_error(cfg, "there are nodes 0 to %u, and no node %ld", count - 1,
                       cfg_getint(cfg, "self"));
         else
             cfg_error(cfg, "self = %ld: there is no such node", cfg_getint(cfg, "self"));
-        return -EINVAL;
-    }
-    if (*cfg_getstr(cfg, "keeper_dir") != '\0' && *cfg_getstr(cfg, "keeper") == '\0') {
-        blame("keeper_dir");
-        cfg_error(cfg, "keeper_dir is set, but there is no keeper");
         return -EINVAL;
     }
     return 0;
@@ -264,11 +326,14 @@ static int check_whole(cfg_t *cfg)
 
 const char *sherd_conf_setting_at(size_t index)
 {
-    static const char *const without_rule[] = {"nodes", "jwt_secret"};
+    static const char *const without_rule[] = {"nodes", "jwt_secret", "etcd", "etcd_password"};
 
-    _Static_assert(LEN(rules) + LEN(without_rule) <= SHERD_CONF_SETTINGS_MAX, "too many settings");
+    _Static_assert(LEN(rules) + SHERD_SETTINGS + LEN(without_rule) <= SHERD_CONF_SETTINGS_MAX,
+                   "too many settings");
     for (size_t i = 0; i < LEN(rules); i++)
         if (strchr(rules[i].path, '|') == NULL && index-- == 0) return rules[i].path;
+    if (index < SHERD_SETTINGS) return sherd_setting_name((enum sherd_setting_id)index);
+    index -= SHERD_SETTINGS;
     return index < LEN(without_rule) ? without_rule[index] : NULL;
 }
 
@@ -580,12 +645,6 @@ static int on_include(cfg_t *cfg, cfg_opt_t *option, int argc, const char **argv
 
 static void copy(char *to, size_t size, const char *from) { snprintf(to, size, "%s", from); }
 
-/* True if a file gave the option a value, even one that equals its default. */
-static bool is_set(cfg_t *cfg, const char *name)
-{
-    return (cfg_getopt(cfg, name)->flags & CFGF_MODIFIED) != 0;
-}
-
 static void fill_nodes(cfg_t *cfg, struct sherd_conf_node *nodes, size_t count)
 {
     for (unsigned i = 0; i < count; i++) {
@@ -627,6 +686,22 @@ static bool fill_security(cfg_t *cfg, struct sherd_conf *conf)
            fill_path(cfg, "etcd_key_path", conf->etcd.key_path);
 }
 
+static void fill_settings(cfg_t *cfg, struct sherd_conf *conf)
+{
+    for (enum sherd_setting_id id = 0; id < SHERD_SETTINGS; id++) {
+        if (!is_set(cfg, sherd_setting_name(id))) continue;
+        sherd_settings_set(&conf->settings, id, setting_of(cfg, id));
+        if (origin_of(sherd_setting_name(id))) conf->settings.from_option |= (uint16_t)(1u << id);
+    }
+    if (copies_of(cfg) == 0)
+        sherd_settings_unset(&conf->settings, SHERD_SETTING_REPLICATION_FACTOR);
+    conf->max_memory_bytes = setting_of(cfg, SHERD_SETTING_MAX_MEMORY);
+    conf->max_disk_bytes = setting_of(cfg, SHERD_SETTING_MAX_DISK);
+    conf->recovery_rate_bytes = setting_of(cfg, SHERD_SETTING_RECOVERY_RATE);
+    conf->scrub_rate_bytes = setting_of(cfg, SHERD_SETTING_SCRUB_RATE);
+    conf->log_level = (enum sherd_conf_log)setting_of(cfg, SHERD_SETTING_LOG_LEVEL);
+}
+
 static int fill(cfg_t *cfg, struct sherd_conf *out)
 {
     struct sherd_conf conf = {.node_count = cfg_size(cfg, "node")};
@@ -638,25 +713,21 @@ static int fill(cfg_t *cfg, struct sherd_conf *out)
     copy(conf.cluster, sizeof(conf.cluster), cfg_getstr(cfg, "cluster"));
     copy(conf.keeper, sizeof(conf.keeper), cfg_getstr(cfg, "keeper"));
     copy(conf.keeper_dir, sizeof(conf.keeper_dir), cfg_getstr(cfg, "keeper_dir"));
-    copy(conf.etcd.urls, sizeof(conf.etcd.urls), cfg_getstr(cfg, "etcd"));
+    sherd_conf_parse_urls(cfg_getstr(cfg, "etcd"), conf.etcd.urls);
     copy(conf.etcd.user, sizeof(conf.etcd.user), cfg_getstr(cfg, "etcd_user"));
     copy(conf.etcd.password, sizeof(conf.etcd.password), cfg_getstr(cfg, "etcd_password"));
     copy(conf.state_dir, sizeof(conf.state_dir), cfg_getstr(cfg, "state_dir"));
     copy(conf.store, sizeof(conf.store), sherd_conf_store_of(cfg_getstr(cfg, "store")));
     conf.is_store_unchosen = !is_set(cfg, "store") && !is_set(cfg, "state_dir");
     sherd_conf_parse_sync(cfg_getstr(cfg, "sync"), &conf.sync_ms);
-    sherd_parse_code(cfg_getstr(cfg, "code"), &conf.k, &conf.m); /* all of them checked before */
-    sherd_parse_size(cfg_getstr(cfg, "max_memory"), &conf.max_memory_bytes);
-    sherd_parse_size(cfg_getstr(cfg, "max_disk"), &conf.max_disk_bytes);
-    sherd_parse_size(cfg_getstr(cfg, "recovery_rate"), &conf.recovery_rate_bytes);
-    sherd_parse_size(cfg_getstr(cfg, "scrub_rate"), &conf.scrub_rate_bytes);
+    code_of(cfg, &conf.k, &conf.m);
+    fill_settings(cfg, &conf);
     conf.partitions = (uint32_t)cfg_getint(cfg, "partitions");
     conf.straggler_ms = (uint32_t)cfg_getint(cfg, "straggler_ms");
     conf.vacate_after_ms = (uint32_t)cfg_getint(cfg, "vacate_after_ms");
     conf.move_after_ms = is_set(cfg, "vacate_after_ms") ? conf.vacate_after_ms : MOVE_AFTER_MS;
     conf.cache_after_ms = is_set(cfg, "vacate_after_ms") ? 0 : CACHE_AFTER_MS;
     conf.self = (int)cfg_getint(cfg, "self");
-    conf.log_level = (enum sherd_conf_log)sherd_conf_log_level_of(cfg_getstr(cfg, "log_level"));
     conf.is_log_json = strcasecmp(cfg_getstr(cfg, "log_format"), "json") == 0;
     conf.metrics.port = (uint16_t)cfg_getint(cfg, "metrics_port");
     sherd_conf_parse_address(cfg_getstr(cfg, "metrics_address"), conf.metrics.address);
@@ -670,7 +741,7 @@ static cfg_t *new_cfg(void)
     cfg_opt_t node[] = {CFG_STR("endpoint", "", CFGF_NONE), CFG_STR("zone", "", CFGF_NONE),
                         CFG_INT_CB("weight", 1, CFGF_NONE, parse_number), CFG_END()};
     cfg_opt_t options[] = {
-        CFG_STR("cluster", "sherd", CFGF_NONE),
+        [SHERD_SETTINGS] = CFG_STR("cluster", "sherd", CFGF_NONE),
         CFG_STR("code", "4+2", CFGF_NONE),
         CFG_STR("keeper", "", CFGF_NONE),
         CFG_INT_CB("partitions", SHERD_DEFAULT_PARTITIONS, CFGF_NONE, parse_number),
@@ -694,12 +765,7 @@ static cfg_t *new_cfg(void)
         CFG_STR("state_dir", "/var/lib/sherd", CFGF_NONE),
         CFG_STR("store", "disk", CFGF_NONE),
         CFG_STR("sync", "always", CFGF_NONE),
-        CFG_STR("max_memory", "0", CFGF_NONE),
-        CFG_STR("max_disk", "0", CFGF_NONE),
-        CFG_STR("recovery_rate", "64MiB", CFGF_NONE),
-        CFG_STR("scrub_rate", "8MiB", CFGF_NONE),
         CFG_INT_CB("vacate_after_ms", 30000, CFGF_NONE, parse_milliseconds),
-        CFG_STR("log_level", "info", CFGF_NONE),
         CFG_STR("log_format", "text", CFGF_NONE),
         CFG_INT_CB("metrics_port", 0, CFGF_NONE, parse_number),
         CFG_STR("metrics_address", "127.0.0.1", CFGF_NONE),
@@ -707,12 +773,19 @@ static cfg_t *new_cfg(void)
         CFG_FUNC("include", on_include),
         CFG_END(),
     };
-    cfg_t *cfg = cfg_init(options, CFGF_NOCASE);
 
+    for (enum sherd_setting_id id = 0; id < SHERD_SETTINGS; id++)
+        options[id] = (cfg_opt_t)CFG_STR(sherd_setting_name(id), "", CFGF_NONE);
+
+    cfg_t *cfg = cfg_init(options, CFGF_NOCASE);
     if (cfg == NULL) return NULL;
     cfg_set_error_function(cfg, on_error);
     cfg_set_validate_func(cfg, "node", check_node);
     cfg_set_validate_func(cfg, "jwt_secret", check_secret);
+    cfg_set_validate_func(cfg, "etcd_password", check_secret);
+    cfg_set_validate_func(cfg, "etcd", check_etcd);
+    for (enum sherd_setting_id id = 0; id < SHERD_SETTINGS; id++)
+        cfg_set_validate_func(cfg, sherd_setting_name(id), check_setting);
     for (size_t i = 0; i < LEN(rules); i++)
         cfg_set_validate_func(cfg, rules[i].path, check_option);
     return cfg;
@@ -778,10 +851,24 @@ static int expand_folder(const char *option, char path[SHERD_CONF_PATH_BYTES_MAX
     return -EINVAL;
 }
 
+/* The password may come from a variable that only servers have, so a client does not check this. */
+static const char *fault_of_etcd(const struct sherd_conf_etcd *etcd)
+{
+    if (!etcd->cert_path[0] != !etcd->key_path[0])
+        return "etcd_cert_path and etcd_key_path need each other";
+    if (!etcd->user[0] != !etcd->password[0]) return "etcd_user and etcd_password need each other";
+    return NULL;
+}
+
 int sherd_conf_prepare_server(struct sherd_conf *conf, char *error, size_t error_size)
 {
+    const char *fault = fault_of_etcd(&conf->etcd);
     int rc;
 
+    if (fault != NULL) {
+        snprintf(error, error_size, "%s", fault);
+        return -EINVAL;
+    }
     if (conf->is_store_unchosen) {
         snprintf(error, error_size,
                  "the configuration does not say where to keep the data: set state_dir = "

@@ -204,20 +204,6 @@ bool sherd_conf_is_code(const char *text)
     return sherd_parse_code(text, &k, &m) == 0;
 }
 
-/* Less is a unit that was forgotten: such a server would start, and refuse every write. */
-bool sherd_conf_is_memory(const char *text)
-{
-    uint64_t bytes;
-    return sherd_parse_size(text, &bytes) == 0 && (bytes == 0 || bytes >= 1 << 20);
-}
-
-/* A larger one would overflow in server/common/rate.h. */
-bool sherd_conf_is_rate(const char *text)
-{
-    uint64_t bytes;
-    return sherd_parse_size(text, &bytes) == 0 && bytes <= UINT64_C(1) << 40;
-}
-
 bool sherd_conf_is_name(const char *text)
 {
     size_t size = strlen(text);
@@ -282,6 +268,40 @@ bool sherd_conf_is_endpoint(const char *text)
     return *text == ':' && is_port(text + 1);
 }
 
+/* Appends one URL of `size` bytes to the list. The port is etcd's own unless one is given. */
+static int add_url(const char *url, size_t size, char list[SHERD_CONF_PATH_BYTES_MAX])
+{
+    const char *scheme = strncasecmp(url, "https://", 8) == 0 ? "https://" : "http://";
+    size_t skipped = strlen(scheme), used = strlen(list);
+    char endpoint[2 * SHERD_ENDPOINT_BYTES_MAX];
+
+    if (url[size - 1] == '/') size--;
+    if (size <= skipped || size >= SHERD_ENDPOINT_BYTES_MAX ||
+        strncasecmp(url, scheme, skipped) != 0)
+        return -EINVAL;
+    url += skipped;
+    size -= skipped;
+
+    bool has_port = url[size - 1] != ']' && memchr(url, ':', size) != NULL;
+    snprintf(endpoint, sizeof(endpoint), "tcp://%.*s%s", (int)size, url, has_port ? "" : ":2379");
+    if (!sherd_conf_is_endpoint(endpoint)) return -EINVAL;
+    used += (size_t)snprintf(list + used, SHERD_CONF_PATH_BYTES_MAX - used, "%s%s%s",
+                             used > 0 ? "," : "", scheme, endpoint + strlen("tcp://"));
+    return used < SHERD_CONF_PATH_BYTES_MAX ? 0 : -EINVAL;
+}
+
+int sherd_conf_parse_urls(const char *text, char out[SHERD_CONF_PATH_BYTES_MAX])
+{
+    out[0] = '\0';
+    while (*(text += strspn(text, "," BLANKS)) != '\0') {
+        size_t size = strcspn(text, "," BLANKS);
+
+        if (add_url(text, size, out) != 0) return -EINVAL;
+        text += size;
+    }
+    return 0;
+}
+
 bool sherd_conf_is_keeper(const char *text)
 {
     return *text == '\0' || sherd_conf_is_endpoint(text);
@@ -340,26 +360,4 @@ bool sherd_conf_is_address(const char *text)
 bool sherd_conf_is_log_format(const char *text)
 {
     return strcasecmp(text, "text") == 0 || strcasecmp(text, "json") == 0;
-}
-
-static const char *const log_levels[] = {
-    [SHERD_CONF_ERROR] = "error",
-    [SHERD_CONF_WARN] = "warn",
-    [SHERD_CONF_INFO] = "info",
-    [SHERD_CONF_DEBUG] = "debug",
-};
-
-/* The level of that name, or LEN(log_levels). */
-size_t sherd_conf_log_level_of(const char *text)
-{
-    size_t i = 0;
-    if (strcasecmp(text, "warning") == 0) return SHERD_CONF_WARN;
-    while (i < LEN(log_levels) && strcasecmp(text, log_levels[i]) != 0)
-        i++;
-    return i;
-}
-
-bool sherd_conf_is_log_level(const char *text)
-{
-    return sherd_conf_log_level_of(text) < LEN(log_levels);
 }

@@ -14,22 +14,19 @@ int sherd_conf_parse_sync(const char *text, uint32_t *ms);
  * 0.0.0.0 for "*". Returns 0 or -EINVAL. */
 int sherd_conf_parse_address(const char *text, char out[SHERD_CONF_ADDRESS_BYTES_MAX]);
 
+/* Writes a list of http:// and https:// URLs as struct sherd_conf_etcd has it. 0 or -EINVAL. */
+int sherd_conf_parse_urls(const char *text, char out[SHERD_CONF_PATH_BYTES_MAX]);
+
 bool sherd_conf_is_address(const char *text);
 bool sherd_conf_is_log_format(const char *text);
 bool sherd_conf_is_store(const char *text);
 bool sherd_conf_is_security(const char *text);
 bool sherd_conf_is_code(const char *text);
-bool sherd_conf_is_memory(const char *text);
-bool sherd_conf_is_rate(const char *text);
 bool sherd_conf_is_name(const char *text);
 bool sherd_conf_is_zone(const char *text);
 bool sherd_conf_is_path(const char *text);
 bool sherd_conf_is_folder(const char *text);   /* a path that is not empty */
 bool sherd_conf_is_endpoint(const char *text); /* tcp://host:port */
 bool sherd_conf_is_keeper(const char *text);   /* or "" */
-bool sherd_conf_is_log_level(const char *text);
-
-/* The level of that name; one behind the last: there is none. */
-size_t sherd_conf_log_level_of(const char *text);
 
 #endif

@@ -1,6 +1,7 @@
 sherd_add_test(unit conf
   SOURCES ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c
-  LINKS PkgConfig::CONFUSE Threads::Threads -Wl,--wrap=fdopen)
+    ${PROJECT_SOURCE_DIR}/client/base/conf_settings.c
+  LINKS sherd_coord PkgConfig::CONFUSE Threads::Threads -Wl,--wrap=fdopen)
 foreach(name IN ITEMS client engine flow hedge hostile judge listing peers resolve strangers waiting)
   sherd_add_test(unit ${name} LINKS sherd_fake_cluster LABELS tsan)
 endforeach()
