@@ -157,6 +157,8 @@ void cli_place_file(const char *dir, unsigned node, const char *suffix, char out
 {
     if (node == CLI_GATEWAY_PROCESS)
         snprintf(out, CLI_PATH_SIZE, "%.1000s/gateway.%s", dir, suffix);
+    else if (node >= CLI_MEMBER_PROCESS)
+        snprintf(out, CLI_PATH_SIZE, "%.1000s/etcd-%u.%s", dir, node - CLI_MEMBER_PROCESS, suffix);
     else
         snprintf(out, CLI_PATH_SIZE, "%.1000s/node-%u.%s", dir, node, suffix);
 }

@@ -50,10 +50,11 @@ const char *cli_place_again(const struct cli *cli, char out[CLI_AGAIN_SIZE]);
 int cli_place_node(const struct cli *cli, const struct sherd_conf *conf, const char *word,
                    uint16_t *out);
 
-/* Stands for the gateway where the number of a node selects a process or its files. */
-enum { CLI_GATEWAY_PROCESS = SHERD_NODES_MAX };
+/* These stand for the gateway and for the first etcd member where the number of a node selects a
+ * process or its files. */
+enum { CLI_GATEWAY_PROCESS = SHERD_NODES_MAX, CLI_MEMBER_PROCESS, CLI_MEMBERS_MAX = 3 };
 
-/* DIR/node-N.SUFFIX, or DIR/gateway.SUFFIX */
+/* DIR/node-N.SUFFIX, DIR/gateway.SUFFIX or DIR/etcd-N.SUFFIX */
 void cli_place_file(const char *dir, unsigned node, const char *suffix, char out[CLI_PATH_SIZE]);
 
 #endif
