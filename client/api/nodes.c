@@ -1,6 +1,7 @@
 /* nodes.c - questions to nodes, or to the keeper: what tools ask for. */
 #include "client/api/nodes.h"
 
+#include <bsd/string.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -71,6 +72,7 @@ static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t e
         if (!map) return -ENOTCONN;
         r.since = map->cluster;
         r.epoch = (uint32_t)(q->for_map != 0 ? q->for_map : map->version);
+        q->map_version = r.epoch;
     }
     return sherd_engine_call(sherd_client_engine(c), q->node, &r, sherd_clock_ms_until(end_us),
                              on_call_done, q);
@@ -131,9 +133,9 @@ static void note_incompatible(const struct sherd_engine *e, struct sherd_questio
         if (q->outcome != SHERD_OK && is_incompatible(e, q)) q->outcome = SHERD_INCOMPATIBLE;
 }
 
-int sherd_nodes_ask(struct sherd_client *c, struct sherd_question *list, size_t count)
+int sherd_nodes_ask_until(struct sherd_client *c, struct sherd_question *list, size_t count,
+                          uint64_t end_us)
 {
-    uint64_t end_us = sherd_clock_now_us() + sherd_client_timeout_ms(c) * UINT64_C(1000);
     int rc = sherd_engine_check_poll(sherd_client_engine(c));
 
     if (rc == 0)
@@ -153,6 +155,13 @@ int sherd_nodes_ask(struct sherd_client *c, struct sherd_question *list, size_t 
     for (size_t i = 0; i < count; i++)
         sherd_engine_cancel(sherd_client_engine(c), &list[i]);
     return rc;
+}
+
+int sherd_nodes_ask(struct sherd_client *c, struct sherd_question *list, size_t count)
+{
+    uint64_t end_us = sherd_clock_now_us() + sherd_client_timeout_ms(c) * UINT64_C(1000);
+
+    return sherd_nodes_ask_until(c, list, count, end_us);
 }
 
 static struct sherd_question stats_of(uint16_t node)

@@ -15,7 +15,7 @@ struct sherd_question {
     uint64_t for_map;           /* of a change: the version that the keeper has named; 0: ours */
     enum sherd_outcome outcome; /* DENIED: another answer, or a refused key; see `reason` */
     uint8_t reason;
-    uint64_t map_version; /* of SEALED */
+    uint64_t map_version; /* of SEALED; without an answer, the one that a change was sent for */
     char *text;           /* of STATS_ARE or RESULT; malloc'ed, the caller's */
 };
 
@@ -25,6 +25,10 @@ struct sherd_question {
  * waited for: the outcome is INCOMPATIBLE, or DENIED with the reason DENIED. 0, or negative errno.
  */
 int sherd_nodes_ask(struct sherd_client *c, struct sherd_question *list, size_t count);
+
+/* The same with a deadline on the monotonic clock, in place of the client's timeout. */
+int sherd_nodes_ask_until(struct sherd_client *c, struct sherd_question *list, size_t count,
+                          uint64_t end_us);
 
 /* Whether more of the nodes' endpoints lead to servers of another cluster than to reachable servers
  * of this one. The client must have a map. */
