@@ -93,6 +93,9 @@ int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *
         for (uint16_t i = 0; i < map->partition_count; i++)
             if (take_over(all, map, i)) drop[i / 8] |= (uint8_t)(1u << i % 8);
         all->namespaces = map->namespaces;
+        all->settings = map->settings;
+        all->configured = map->configured;
+        if (all->node < map->node_count) all->node_settings = map->nodes[all->node].settings;
         all->count = map->partition_count;
         all->cluster = map->cluster;
         all->version = map->version;

@@ -34,15 +34,16 @@ struct sherd_partition_state {
 
 /* A node's view of the map. */
 struct sherd_partitions {
-    uint16_t node;                        /* my id */
-    uint64_t incarnation;                 /* of my memory as a whole */
-    uint64_t cluster;                     /* 0: none yet */
-    uint64_t version;                     /* of the map sealed last; 0: none */
-    uint64_t hash;                        /* of that map's encoded form */
-    uint32_t term;                        /* of that map */
-    uint64_t live;                        /* highest version known to be live */
-    uint32_t replaced_in;                 /* of a keeper's map that names another life; 0: none */
-    struct sherd_namespaces namespaces;   /* of that map */
+    uint16_t node;                      /* my id */
+    uint64_t incarnation;               /* of my memory as a whole */
+    uint64_t cluster;                   /* 0: none yet */
+    uint64_t version;                   /* of the map sealed last; 0: none */
+    uint64_t hash;                      /* of that map's encoded form */
+    uint32_t term;                      /* of that map */
+    uint64_t live;                      /* highest version known to be live */
+    uint32_t replaced_in;               /* of a keeper's map that names another life; 0: none */
+    struct sherd_namespaces namespaces; /* of that map */
+    struct sherd_settings settings, node_settings, configured; /* likewise; the second are mine */
     uint16_t count;                       /* of that map; before there is one, at most so many */
     struct sherd_partition_state *states; /* SHERD_PARTITIONS, the owner's memory */
 };
@@ -51,6 +52,17 @@ struct sherd_partitions {
 static inline bool sherd_partitions_is_replaced(const struct sherd_partitions *all)
 {
     return all->version < all->replaced_in;
+}
+
+/* Whether the request is the write of a transaction while those are turned off. A Finish of one
+ * that was accepted before is still served. */
+static inline bool sherd_partitions_forbids(const struct sherd_partitions *all,
+                                            const struct sherd_request *r)
+{
+    return sherd_request_has_home(r) && (r->flags & SHERD_ONE_SHOT) == 0 &&
+           !sherd_settings_choose(SHERD_SETTING_ENABLE_TRANSACTIONS, NULL, &all->settings,
+                                  &all->configured)
+                .value;
 }
 
 /* SEAL: takes over a newer map. Sets bit p of `drop` for every partition whose data must be dropped

@@ -34,7 +34,8 @@ struct sherd_bytes {
     X(NO_NAMESPACE, 2, "there is no such namespace")                                            \
     X(DAMAGED, 6, "nothing changed: the value was damaged on its way to the nodes")             \
     X(INCOMPATIBLE, 6, "the servers speak another version of the protocol")                     \
-    X(UNSUPPORTED, 2, "the namespace's engine does not support this operation")
+    X(UNSUPPORTED, 2, "the namespace's engine does not support this operation")                 \
+    X(DISABLED, 3, "nothing changed: transactions are turned off by enable_transactions")
 
 enum sherd_outcome {
 #define X(name, code, text) SHERD_##name,
