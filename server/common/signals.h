@@ -28,6 +28,8 @@ struct sherd_signals {
     _Atomic bool refuses;          /* the store refuses changes, or could not keep a map */
     _Atomic bool is_tight;         /* the process is near `max_memory` */
     _Atomic uint8_t pressed_tiers; /* server/node/pressure.h */
+    /* The settings in force, and the share of `max_memory` that repairs may take. */
+    _Atomic uint64_t recovery_rate_bytes, scrub_rate_bytes, spare_bytes;
 
     /* Set before the service is opened. */
     bool takes_new_incarnation; /* the store was replaced */
