@@ -5,10 +5,12 @@
 #include "client/api/client.h"
 #include "client/api/nodes.h"
 #include "client/base/clock.h"
+#include "client/engine/maps.h"
 #include "coord/membership/map_codec.h"
 
 _Static_assert((int)SHERD_NS_MAX == (int)SHERD_NAMESPACES_MAX, "as many as a map has");
 _Static_assert((int)SHERD_NS_CACHE == (int)SHERD_CACHE, "kinds have the same numbers");
+_Static_assert((int)SHERD_NS_RAFT == (int)SHERD_STRATEGY_RAFT, "engines have the same numbers");
 _Static_assert((int)SHERD_NS_LRU == (int)SHERD_EVICT_LRU &&
                    (int)SHERD_NS_SIEVE == (int)SHERD_EVICT_SIEVE,
                "policies have the same numbers");
@@ -48,7 +50,7 @@ int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], siz
                                 .evict = (enum sherd_ns_evict)ns->evict,
                                 .compress = ns->compress != 0,
                                 .shed_parity = ns->shed_parity != 0,
-                                .value_max = ns->value_bytes_max,
+                                .value_max = sherd_maps_value_max(ns),
                                 .ttl_ms = ns->ttl_ms,
                                 .partitions = ns->partitions,
                                 .tier = ns->tier == SHERD_TIER_DISK && have_disks(map)
@@ -56,9 +58,10 @@ int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], siz
                                             : SHERD_NS_MEMORY,
                                 .min_shards = ns->min_shards,
                                 .shards_needed = sherd_namespace_min_shards(ns),
-                                .quota_bytes = ns->quota_bytes};
+                                .quota_bytes = ns->quota_bytes,
+                                .engine = (enum sherd_ns_engine)ns->strategy};
         for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++)
-            if (map->partitions[p].lost) to->lost++;
+            if (map->partitions[p].lost && map->partitions[p].k != 0) to->lost++;
         memcpy(to->name, ns->name, sizeof(to->name));
         (*count)++;
     }
@@ -83,7 +86,9 @@ static bool is_taken(const struct sherd_map *map, const struct sherd_namespace_c
     const struct sherd_namespace *want = &change->ns;
     const struct sherd_namespace *ns = sherd_namespaces_named(&map->namespaces, want->name);
 
-    return change->action == SHERD_NAMESPACE_CREATE && ns &&
+    if (change->action != SHERD_NAMESPACE_CREATE || !ns) return false;
+    if (ns->strategy != want->strategy) return true;
+    return ns->strategy != SHERD_STRATEGY_RAFT &&
            (ns->k != want->k || ns->m != want->m || ns->kind != want->kind ||
             ns->evict != want->evict || ns->tier != want->tier);
 }
@@ -96,6 +101,7 @@ static enum sherd_outcome outcome_of(uint8_t reason)
     case SHERD_REASON_STRANGER:
     case SHERD_REASON_NODES: return SHERD_NO_QUORUM;
     case SHERD_REASON_DENIED: return SHERD_DENIED;
+    case SHERD_REASON_NO_ETCD: return SHERD_UNSUPPORTED;
     case SHERD_REASON_FULL: return SHERD_FULL;
     case SHERD_REASON_SEALING: return SHERD_TIMEOUT; /* it is still busy with another change */
     default: return SHERD_BAD_ARGUMENT;
@@ -167,6 +173,7 @@ static int describe(const struct sherd_ns *ns, uint8_t action, uint8_t rules,
                .shed_parity = ns->shed_parity,
                .tier = tier_of(ns),
                .min_shards = ns->min_shards,
+               .strategy = (uint8_t)ns->engine,
                .value_bytes_max = ns->value_max,
                .ttl_ms = ns->ttl_ms,
                .quota_bytes = ns->quota_bytes}

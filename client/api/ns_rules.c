@@ -2,6 +2,7 @@
 #include <sherd/async.h>
 
 #include "client/api/client.h"
+#include "client/engine/maps.h"
 
 bool sherd_ns_rules(struct sherd_client *c, uint32_t ns, struct sherd_ns_rules *out)
 {
@@ -13,6 +14,10 @@ bool sherd_ns_rules(struct sherd_client *c, uint32_t ns, struct sherd_ns_rules *
     if (ns != 0) found = sherd_namespaces_numbered(&map->namespaces, (uint16_t)(ns - 1));
     if (!found) return false;
     *out = (struct sherd_ns_rules){
-        .number = found->id + 1U, .value_max = found->value_bytes_max, .ttl_ms = found->ttl_ms};
+        .number = found->id + 1U,
+        .value_max = sherd_maps_value_max(found),
+        .ttl_ms = found->ttl_ms,
+        .engine = (enum sherd_ns_engine)found->strategy,
+    };
     return true;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/api/raft_pager.h"
 #include "client/api/scan_page.h"
 #include "client/api/scan_probe.h"
 #include "client/api/walk.h"
@@ -49,6 +50,7 @@ struct sherd_scanner {
     struct sherd_walk walks[WALKS_MAX]; /* that of a part is at its number modulo WALKS_MAX */
     struct sherd_probe probe;
     struct sherd_listed listed;
+    struct sherd_raft_pager pager; /* in place of all these, if its `client` is set */
 
     /* The page that is under way, or was the last. */
     struct sherd_page_buffer buffer;
@@ -158,6 +160,21 @@ static const struct sherd_namespace *namespace_of(const struct sherd_scanner *s)
     return sherd_namespaces_numbered(&map->namespaces, (uint16_t)(s->probe.ns - 1));
 }
 
+static void on_raft_page(void *context, enum sherd_outcome outcome);
+
+static void begin_raft(struct sherd_scanner *s)
+{
+    s->pager = (struct sherd_raft_pager){
+        .client = s->client,
+        .node_prefix = s->node_prefix,
+        .after = s->position == 0 ? s->after : (struct sherd_bytes){0},
+        .buffer = &s->buffer,
+        .done = on_raft_page,
+        .context = s,
+        .position = s->position,
+    };
+}
+
 static void begin(struct sherd_scanner *s, const struct sherd_namespace *ns)
 {
     s->has_begun = true;
@@ -167,7 +184,9 @@ static void begin(struct sherd_scanner *s, const struct sherd_namespace *ns)
     s->part_count = ns->partitions;
     s->node_prefix = (struct sherd_bytes){s->node_prefix_bytes,
                                           sherd_key_in(ns->id, s->prefix, s->node_prefix_bytes)};
-    if (s->position == 0 && s->after.size != 0)
+    if (ns->strategy == SHERD_STRATEGY_RAFT)
+        begin_raft(s);
+    else if (s->position == 0 && s->after.size != 0)
         begin_behind_key(s, ns);
     else
         begin_at_position(s);
@@ -270,8 +289,21 @@ static void on_page_complete(void *context)
     hand_out(s, s->has_met_loss ? SHERD_LOST : s->failure);
 }
 
+static void on_raft_page(void *context, enum sherd_outcome outcome)
+{
+    struct sherd_scanner *s = context;
+
+    s->position = s->pager.position;
+    if (s->pager.is_at_end) s->part = s->part_count;
+    hand_out(s, outcome);
+}
+
 static void begin_page(struct sherd_scanner *s)
 {
+    if (s->pager.client && !s->pager.is_at_end) {
+        sherd_raft_pager_fetch(&s->pager, s->wanted);
+        return;
+    }
     s->page_position = s->position;
     s->page_end_us = sherd_clock_now_us() + PAGE_US;
     sherd_walk_resume(walk_of(s, s->part));
@@ -353,6 +385,7 @@ void sherd_scan_end(struct sherd_scanner *s)
     for (size_t i = 0; i < WALKS_MAX; i++)
         sherd_walk_fini(&s->walks[i]);
     sherd_probe_fini(&s->probe);
+    sherd_raft_pager_fini(&s->pager);
     sherd_page_buffer_fini(&s->buffer);
     free(s);
 }

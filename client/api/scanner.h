@@ -4,7 +4,8 @@
  *
  * Keys come by partition, and within one by hash. A position names a partition and the top bits of
  * a hash. A page ends only where the next key has a higher position than the last one, so a scan
- * that is resumed there neither misses nor repeats a key. */
+ * that is resumed there neither misses nor repeats a key. The pages of a Raft namespace come from
+ * raft_pager.h instead. */
 #ifndef SHERD_CLIENT_API_SCANNER_H
 #define SHERD_CLIENT_API_SCANNER_H
 

@@ -9,6 +9,7 @@
 
 #include "client/api/chunk_writer.h"
 #include "client/base/clock.h"
+#include "client/engine/maps.h"
 
 enum stage {
     IDLE,       /* no call is under way */
@@ -110,8 +111,9 @@ static void on_pinned(void *context)
 static bool is_too_big(const struct sherd_upload *u)
 {
     const struct sherd_namespace *ns = sherd_chunks_namespace(u->client, u->chunks.ns);
+    uint32_t value_max = ns ? sherd_maps_value_max(ns) : 0;
 
-    return ns && sherd_rules_forbid(ns, MAX(u->size, u->expected_size));
+    return value_max != 0 && MAX(u->size, u->expected_size) > value_max;
 }
 
 /* Fixes the namespace by its number, because one of that name that is made anew is another one.

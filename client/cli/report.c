@@ -3,6 +3,7 @@
 #define LIBBSD_NETBSD_VIS /* of two functions with one name; we use strnvisx alone */
 #include <bsd/vis.h>
 #include <errno.h>
+#include <sherd/async.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -127,27 +128,43 @@ static const char *text_of(const struct cli *cli, enum sherd_outcome outcome)
     }
 }
 
+static bool is_in_raft(const struct cli *cli)
+{
+    struct sherd_ns_rules rules;
+
+    return *cli->client != NULL && sherd_ns_rules(*cli->client, 0, &rules) &&
+           rules.engine == SHERD_NS_RAFT;
+}
+
 /* What the caller can do about an outcome, where that is not plain. */
 static const char *remedy_of(const struct cli *cli, enum sherd_outcome outcome)
 {
     if (outcome == SHERD_TOO_BIG && is_reading(cli)) return "";
     switch (outcome) {
     case SHERD_NO_QUORUM:
-    case SHERD_TIMEOUT: return "; 'sherd status' says which nodes are missing";
+    case SHERD_TIMEOUT:
+        if (is_in_raft(cli)) return "; a raft namespace needs one server and a majority of etcd";
+        return "; 'sherd status' says which nodes are missing";
     case SHERD_NO_CLUSTER: return ": is it running? 'sherd cluster list' shows local clusters";
     case SHERD_LOST:
         return "; set or delete it anew. If 'sherd status' shows lost partitions, bring their "
                "nodes "
                "back; only if their stores are gone, run 'sherd recover --accept-loss'";
     case SHERD_TOO_BIG:
+        if (is_in_raft(cli))
+            return " of this raft namespace, which is 256 KiB at most ('sherd ns list')";
         return " of 4 MiB (1 GiB with 'sherd set --file'), or than its namespace allows ('sherd ns "
                "list')";
     case SHERD_DENIED:
         return "; 'sherd user list' shows your rights, and --credential names another key file";
     case SHERD_UNCERTAIN: return "; read the key to see";
-    case SHERD_CONFLICT: return "; 'sherd explain KEY' shows its version";
+    case SHERD_CONFLICT:
+        if (is_in_raft(cli)) return "; 'sherd get --json KEY' shows its version";
+        return "; 'sherd explain KEY' shows its version";
     case SHERD_DAMAGED: return "; look at this machine's memory and network, and at 'sherd status'";
+    case SHERD_UNSUPPORTED: return ": a raft namespace has no transactions, watches or 'explain'";
     case SHERD_FULL:
+        if (is_in_raft(cli)) return "; delete something, or raise etcd's quota";
         return "; delete something, raise the quota, or add memory or disk (see 'sherd du')";
     default: return "";
     }

@@ -11,6 +11,7 @@
 #include "client/base/test_hooks.h"
 #include "client/engine/inspect.h"
 #include "client/engine/operations/deadlines.h"
+#include "client/engine/raft/queue.h"
 #include "client/engine/refused.h"
 #include "client/engine/resolve.h"
 #include "client/engine/routing.h"
@@ -27,8 +28,8 @@ enum {
 
 _Static_assert((int)SHERD_TIMER_RUN != (int)SHERD_TIMER_CALL, "runs and calls share the timers");
 
-/* A module calls only those that are listed before it. The one way back is through the handlers of
- * the peers, which lead to `routing`. */
+/* A module calls only those that are listed before it. The ways back are through the handlers of
+ * the peers, which lead to `routing`, and from `admission` to `raft`. */
 struct sherd_engine {
     struct sherd_engine_stats stats;
     struct sherd_timers timers;
@@ -58,6 +59,9 @@ struct sherd_engine {
 
     struct sherd_alarms alarms;
     struct sherd_readiness readiness;
+
+    struct sherd_relay relay;
+    struct sherd_raft_queue raft;
 
     pid_t opener;
     bool is_polling;
@@ -200,6 +204,26 @@ static void init_alarms(struct sherd_engine *e)
     };
 }
 
+static void divert(void *queue, struct sherd_op *op, const struct sherd_namespace *ns)
+{
+    sherd_raft_queue_add(queue, op, ns);
+}
+
+static void init_raft(struct sherd_engine *e)
+{
+    e->relay = (struct sherd_relay){
+        .peers = &e->peers,
+        .current = &e->current,
+        .identity = &e->identity,
+        .calls = &e->calls,
+        .alarms = &e->alarms,
+        .node = (uint16_t)arc4random(),
+    };
+    sherd_raft_queue_init(&e->raft, &e->relay, &e->results);
+    e->admission.divert = divert;
+    e->admission.divert_context = &e->raft;
+}
+
 static int init_peers(struct sherd_engine *e, const struct sherd_engine_config *config)
 {
     int rc;
@@ -247,6 +271,7 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     init_operations(e, config);
     init_routing(e);
     init_alarms(e);
+    init_raft(e);
     rc = init_peers(e, config);
     if (rc == 0) rc = open_engine(e, config);
     if (rc < 0) {
@@ -282,6 +307,7 @@ void sherd_engine_close(struct sherd_engine *e)
     sherd_reporter_send(&e->reporter);
     sherd_reporter_fini(&e->reporter);
     sherd_alarms_fini(&e->alarms);
+    sherd_raft_queue_fini(&e->raft);
     sherd_peers_fini(&e->peers);
     sherd_pool_fini(&e->pool);
     sherd_calls_fini(&e->calls);
@@ -508,6 +534,7 @@ void sherd_engine_note_key(struct sherd_engine *e, uint32_t ns, struct sherd_byt
 
 void sherd_engine_forget(struct sherd_engine *e, struct sherd_op *op)
 {
+    sherd_raft_queue_forget(&e->raft, op);
     sherd_admission_forget(&e->admission, op);
 }
 
@@ -525,6 +552,14 @@ int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_
     if (rc == 0) e->flush_us = 0; /* the next poll sends it before it waits */
     return rc;
 }
+
+void sherd_engine_exchange(struct sherd_engine *e, struct sherd_exchange *x)
+{
+    sherd_relay_send(&e->relay, x);
+    e->flush_us = 0;
+}
+
+void sherd_engine_cancel_exchange(struct sherd_exchange *x) { sherd_relay_cancel(x); }
 
 void sherd_engine_flush(struct sherd_engine *e)
 {

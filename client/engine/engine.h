@@ -10,7 +10,8 @@
  * happened, wait on epoll over the edge-triggered ZMQ_FDs, at most until the next timer.
  *
  * engine.c owns the modules and runs the turn. cluster/ holds what is known of the cluster, and
- * operations/ takes an operation from its submission to its result. routing.h hands out answers. */
+ * operations/ takes an operation from its submission to its result. raft/ does so for the keys of
+ * Raft namespaces. routing.h hands out answers. */
 #ifndef SHERD_CLIENT_ENGINE_ENGINE_H
 #define SHERD_CLIENT_ENGINE_ENGINE_H
 
@@ -18,6 +19,7 @@
 
 #include "client/base/keys.h"
 #include "client/engine/caller.h"
+#include "client/engine/raft/exchange.h"
 #include "client/engine/readiness.h"
 #include "client/net/stats.h"
 #include "client/value/kinds.h"
@@ -131,6 +133,11 @@ int sherd_engine_take_map(struct sherd_engine *e, struct sherd_bytes encoded);
  * has said that it has none either. */
 int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_request *request,
                       uint32_t timeout_ms, sherd_call_done *done, void *context);
+
+/* Has some node carry out a RAFT request (raft/relay.h). There must be a map. Cancelling an
+ * exchange that is not under way does nothing. */
+void sherd_engine_exchange(struct sherd_engine *e, struct sherd_exchange *x);
+void sherd_engine_cancel_exchange(struct sherd_exchange *x);
 
 /* Within a call's `done`: keeps the answer's body where it is, for as long as the ZeroMQ message
  * *out lives, which the caller closes. Returns false if the body has to be copied instead. */

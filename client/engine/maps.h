@@ -6,6 +6,7 @@
 #include <sherd/ecc.h>
 
 #include "coord/map/map.h"
+#include "coord/wire/raft.h"
 
 struct sherd_map_ref {
     uint32_t holders;
@@ -31,6 +32,15 @@ static inline uint16_t sherd_maps_partition_of(const struct sherd_map *map, stru
 {
     if (!map) return SHERD_NO_PARTITION;
     return sherd_map_partition_of(map, key, sherd_maps_hash_key(map, key));
+}
+
+/* The largest value that a namespace takes, by its rule and its strategy. 0: there is no limit. */
+static inline uint32_t sherd_maps_value_max(const struct sherd_namespace *ns)
+{
+    bool is_lower = ns->value_bytes_max != 0 && ns->value_bytes_max < SHERD_RAFT_VALUE_BYTES_MAX;
+
+    if (ns->strategy != SHERD_STRATEGY_RAFT || is_lower) return ns->value_bytes_max;
+    return SHERD_RAFT_VALUE_BYTES_MAX;
 }
 
 #endif

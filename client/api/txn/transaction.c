@@ -10,6 +10,7 @@
 #include "client/api/txn/txn_committer.h"
 #include "client/api/txn/txn_precheck.h"
 #include "client/value/compute.h"
+#include "client/value/value.h"
 #include "coord/operation/absence.h"
 
 struct sherd_txn {
@@ -106,26 +107,6 @@ static int get_item(struct sherd_txn *t, uint32_t ns, struct sherd_bytes key, si
     return sherd_txn_keys_get(&t->keys, ns ? ns : own, key, value_size, out);
 }
 
-static void *copy_bytes(struct sherd_bytes from)
-{
-    void *copy = from.size != 0 ? malloc(from.size) : NULL;
-
-    return copy ? memcpy(copy, from.data, from.size) : NULL;
-}
-
-static int copy_value(struct sherd_bytes value, struct sherd_bytes attributes,
-                      struct sherd_value *to)
-{
-    *to = (struct sherd_value){
-        .data = copy_bytes(value),
-        .size = value.size,
-        .attributes = {copy_bytes(attributes), attributes.size},
-    };
-    if ((to->data || value.size == 0) && (to->attributes.data || attributes.size == 0)) return 0;
-    sherd_value_fini(to);
-    return -ENOMEM;
-}
-
 int sherd_txn_write(struct sherd_txn *t, const struct sherd_op *write)
 {
     bool deletes = write->kind == SHERD_OP_DELETE;
@@ -137,7 +118,7 @@ int sherd_txn_write(struct sherd_txn *t, const struct sherd_op *write)
         if (write->kind != SHERD_OP_SET) return -EINVAL;
         if (write->value.size > SHERD_VALUE_MAX || write->attributes.size > SHERD_ATTRIBUTES_MAX)
             return -EMSGSIZE;
-        rc = copy_value(write->value, write->attributes, &copy);
+        rc = sherd_value_copy_bytes(&copy, write->value, write->attributes);
         copy.expires_ms = write->expires_ms;
     }
     if (rc == 0) rc = get_item(t, write->ns, write->key, sherd_txn_value_bytes(&copy), &item);
@@ -203,8 +184,9 @@ static int read_own(const struct sherd_txn_item *item, enum sherd_outcome *outco
 {
     *outcome = item->deletes ? SHERD_NOT_FOUND : SHERD_OK;
     if (item->deletes) return 0;
-    return copy_value((struct sherd_bytes){item->value.data, item->value.size},
-                      item->value.attributes, value);
+    *value = (struct sherd_value){0};
+    return sherd_value_copy_bytes(value, (struct sherd_bytes){item->value.data, item->value.size},
+                                  item->value.attributes);
 }
 
 int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcome *outcome,
@@ -343,6 +325,13 @@ static enum sherd_outcome refuse(const struct sherd_txn *t)
     return t->is_contradictory ? SHERD_CONFLICT : SHERD_OK;
 }
 
+static bool is_in_raft(struct sherd_client *c, uint32_t ns)
+{
+    struct sherd_ns_rules rules;
+
+    return sherd_ns_rules(c, ns, &rules) && rules.engine == SHERD_NS_RAFT;
+}
+
 static void start_commit(void *context)
 {
     struct sherd_txn *t = context;
@@ -350,7 +339,7 @@ static void start_commit(void *context)
 
     if (refusal != SHERD_OK || t->keys.count == 0)
         finish_without_blame(t, refusal);
-    else if (is_alone(t))
+    else if (is_alone(t) && !is_in_raft(t->client, t->keys.items[0]->ns))
         write_alone(t);
     else
         commit_all(t);

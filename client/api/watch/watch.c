@@ -168,6 +168,8 @@ int sherd_watch_begin(struct sherd_client *c, struct sherd_bytes prefix, struct 
     if (rc < 0) return rc;
     ns = sherd_engine_namespace(sherd_client_engine(c));
     *outcome = map && !ns ? SHERD_NO_NAMESPACE : sherd_engine_map_outcome(sherd_client_engine(c));
+    if (*outcome == SHERD_OK && ns && ns->strategy == SHERD_STRATEGY_RAFT)
+        *outcome = SHERD_UNSUPPORTED;
     if (*outcome != SHERD_OK) return 0;
     w = calloc(1, sizeof(*w));
     if (!w) return -ENOMEM;

@@ -11,7 +11,8 @@ enum { COUNT_WITHIN_MS = 1000 };
 typedef int store_visitor(struct sherd_client *client, const char *name, uint32_t ns, void *context,
                           enum sherd_outcome *outcome);
 
-/* Stops at the first failure. Caches are left out, because what they lose is only a miss. */
+/* Stops at the first failure. Caches are left out, because what they lose is only a miss, and so
+ * are Raft namespaces, which have no shards. */
 static int visit_stores(struct sherd_client *client, store_visitor *visit, void *context,
                         enum sherd_outcome *outcome)
 {
@@ -22,7 +23,7 @@ static int visit_stores(struct sherd_client *client, store_visitor *visit, void 
     for (size_t i = 0; i < count && rc == 0 && *outcome == SHERD_OK; i++) {
         uint32_t ns = 0;
 
-        if (all[i].kind == SHERD_NS_CACHE) continue;
+        if (all[i].kind == SHERD_NS_CACHE || all[i].engine == SHERD_NS_RAFT) continue;
         rc = sherd_ns_find(client, all[i].name, &ns, outcome);
         if (rc == 0 && *outcome == SHERD_OK) rc = visit(client, all[i].name, ns, context, outcome);
         /* Lost partitions are the keeper's matter, and a dropped namespace has no values. */

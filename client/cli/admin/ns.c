@@ -13,6 +13,7 @@ static const char *const policies[] = {
     [SHERD_NS_S3FIFO] = "s3fifo", [SHERD_NS_LRU] = "lru", [SHERD_NS_SIEVE] = "sieve"};
 static const char *const compressions[] = {"none", "lz4"};
 static const char *const tiers[] = {"disk", "memory"}; /* from SHERD_NS_DISK on */
+static const char *const engines[] = {[SHERD_NS_EC] = "ec", [SHERD_NS_RAFT] = "raft"};
 static const char *const switches[] = {"off", "on"};
 
 /* ---- what is there ---- */
@@ -60,30 +61,32 @@ static uint64_t value_max_of(const struct sherd_ns *ns)
 
 static json_t *json_of(const struct sherd_ns *ns)
 {
-    return json_pack("{s:s, s:s, s:s, s:b, s:i, s:i, s:s, s:I, s:I, s:s, s:i, s:I}", "name",
-                     ns->name, "kind", kinds[ns->kind], "evict", policies[ns->evict], "shed_parity",
-                     (int)ns->shed_parity, "k", (int)ns->k, "m", (int)ns->m, "compress",
-                     compressions[ns->compress], "max_value", (json_int_t)value_max_of(ns),
-                     "default_ttl_s", (json_int_t)(ns->ttl_ms / MS), "tier",
-                     tiers[ns->tier - SHERD_NS_DISK], "min_shards", (int)ns->shards_needed,
+    return json_pack("{s:s, s:s, s:s, s:s, s:b, s:i, s:i, s:s, s:I, s:I, s:s, s:i, s:I}", "name",
+                     ns->name, "engine", engines[ns->engine], "kind", kinds[ns->kind], "evict",
+                     policies[ns->evict], "shed_parity", (int)ns->shed_parity, "k", (int)ns->k, "m",
+                     (int)ns->m, "compress", compressions[ns->compress], "max_value",
+                     (json_int_t)value_max_of(ns), "default_ttl_s", (json_int_t)(ns->ttl_ms / MS),
+                     "tier", tiers[ns->tier - SHERD_NS_DISK], "min_shards", (int)ns->shards_needed,
                      "quota_bytes", (json_int_t)ns->quota_bytes);
 }
 
 static void print_row(const struct sherd_ns *ns)
 {
     char size[CLI_SIZE_TEXT], code[8], ttl[24] = "never", kind[24] = "store";
-    char quota[CLI_SIZE_TEXT];
+    char quota[CLI_SIZE_TEXT], shards[8] = "-";
+    bool is_raft = ns->engine == SHERD_NS_RAFT;
 
     snprintf(code, sizeof(code), "%u+%u", ns->k, ns->m);
+    if (!is_raft) snprintf(shards, sizeof(shards), "%u", ns->shards_needed);
     if (ns->ttl_ms != 0)
         snprintf(ttl, sizeof(ttl), "%llu s", (unsigned long long)(ns->ttl_ms / MS));
     if (ns->kind == SHERD_NS_CACHE)
         snprintf(kind, sizeof(kind), "cache, %s%s", policies[ns->evict],
                  ns->shed_parity ? ", sheds" : "");
-    printf("%-31s  %-20s  %-5s  %9s  %-8s  %-9s  %-6s  %-10u  %s\n", ns->name, kind, code,
-           cli_show_size(size, value_max_of(ns)), compressions[ns->compress], ttl,
-           tiers[ns->tier - SHERD_NS_DISK], ns->shards_needed,
-           ns->quota_bytes != 0 ? cli_show_size(quota, ns->quota_bytes) : "none");
+    printf("%-31s  %-20s  %-5s  %9s  %-8s  %-9s  %-6s  %-10s  %s\n", ns->name, kind,
+           is_raft ? "raft" : code, cli_show_size(size, value_max_of(ns)),
+           compressions[ns->compress], ttl, is_raft ? "etcd" : tiers[ns->tier - SHERD_NS_DISK],
+           shards, ns->quota_bytes != 0 ? cli_show_size(quota, ns->quota_bytes) : "none");
 }
 
 static void print_head(void)
@@ -173,14 +176,57 @@ static int choose_protection(const struct cli *cli, struct sherd_ns *ns)
     return code;
 }
 
+/* A Raft namespace has no shards, so most options mean nothing to it. 0, or an exit code. */
+static int check_raft(const struct cli *cli)
+{
+    static const struct {
+        enum cli_option option;
+        const char *name;
+    } refused[] = {
+        {CLI_CODE,        "code"       },
+        {CLI_KIND,        "kind"       },
+        {CLI_EVICT,       "evict"      },
+        {CLI_COMPRESS,    "compress"   },
+        {CLI_SHED_PARITY, "shed-parity"},
+        {CLI_TIER,        "tier"       },
+        {CLI_MIN_SHARDS,  "min-shards" },
+        {CLI_QUOTA,       "quota"      },
+    };
+    cli_option_set given = cli->options.given;
+
+    for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
+        if (given >> refused[i].option & 1)
+            return cli_fail(cli, CLI_USAGE,
+                            "--%s does not go with the engine raft, which takes only --max-value "
+                            "and --default-ttl",
+                            refused[i].name);
+    if ((given & CLI_TAKES(MAX_VALUE)) && cli->options.max_value_bytes > SHERD_RAFT_VALUE_MAX)
+        return cli_fail(cli, CLI_USAGE, "--max-value is 256 KiB at most with the engine raft");
+    return 0;
+}
+
+/* 0, or an exit code. */
+static int choose_engine(const struct cli *cli, struct sherd_ns *ns)
+{
+    unsigned engine = ns->engine;
+    int code = 0;
+
+    if (cli->options.given & CLI_TAKES(ENGINE))
+        code = pick(cli, "engine", cli->options.engine, engines, 2, &engine);
+    if (code != 0) return code;
+    ns->engine = (enum sherd_ns_engine)engine;
+    return ns->engine == SHERD_NS_RAFT ? check_raft(cli) : 0;
+}
+
 /* Takes over what the command line says. 0, or an exit code. */
 static int choose(const struct cli *cli, struct sherd_ns *ns)
 {
     cli_option_set given = cli->options.given;
     unsigned k = 0, m = 0, kind = ns->kind, evict = ns->evict, compress = ns->compress;
     unsigned shed = ns->shed_parity;
-    int code = 0;
+    int code = choose_engine(cli, ns);
 
+    if (code != 0) return code;
     if (given & CLI_TAKES(CODE)) {
         if (sherd_parse_code(cli->options.code, &k, &m) != 0)
             return cli_fail(cli, CLI_USAGE, "--code must be such as 4+2, not '%.60s'",
@@ -226,6 +272,9 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
                     "this cluster's keeper does not answer; nothing changed"
                   : "too few nodes are up and can write, or this cluster's keeper does not answer; "
                     "nothing changed";
+        break;
+    case SHERD_UNSUPPORTED:
+        why = "the engine raft needs a cluster on etcd; see 'sherd keeper migrate --help'";
         break;
     case SHERD_FULL: why = "there are 16 namespaces, and there is no place for more"; break;
     case SHERD_BAD_ARGUMENT:
@@ -383,13 +432,17 @@ const struct cli_command cli_ns_create = {
         "A cache with --shed-parity on keeps more values. One without its parity cannot be read\n"
         "while a server that holds a part of it is out, and is gone if that server is. Only in\n"
         "memory, not on disk.\n\n"
+        "With --engine raft the values are kept in the cluster's etcd. It is for values of up to\n"
+        "256 KiB, such as configuration and locks, and has no transactions, watches or "
+        "'explain'.\n\n"
+        "  sherd ns create locks --engine raft\n"
         "  sherd ns create images --code 8+3\n"
         "  sherd ns create logs --compress lz4 --quota 10GiB\n"
         "  sherd ns create sessions --code 1+2 --kind cache --default-ttl 3600 --max-value 64KiB\n"
         "  sherd -n sessions set alice token\n",
     .options = CLI_TAKES(CODE) | CLI_TAKES(KIND) | CLI_TAKES(EVICT) | CLI_TAKES(MAX_VALUE) |
                CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) | CLI_TAKES(SHED_PARITY) |
-               CLI_TAKES(TIER) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA),
+               CLI_TAKES(TIER) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA) | CLI_TAKES(ENGINE),
     .words_min = 1,
     .words_max = 1,
     .needs_conf = true,

@@ -70,7 +70,8 @@ size_t cli_space_sum(const struct cli_health *h, const struct cli_session *s,
 
     if (!h->has_info || sherd_ns_list(s->client, all, &count, &outcome) != 0) return 0;
     for (size_t i = 0; i < count; i++)
-        if (is_shown(h, all[i].name)) out[shown++] = space_of(h, &all[i]);
+        if (all[i].engine == SHERD_NS_EC && is_shown(h, all[i].name))
+            out[shown++] = space_of(h, &all[i]);
     return shown;
 }
 

@@ -26,6 +26,8 @@ static int print_written(const struct cli *cli, const struct sherd_op *op)
     }
     if (op->kind == SHERD_OP_INCREMENT)
         printf("%lld\n", (long long)op->number);
+    else if (op->shards_total == 0) /* a Raft namespace */
+        printf("ok: version %s\n", version);
     else
         printf("ok: version %s, %u of %u shards held\n", version, op->shards_held,
                op->shards_total);

@@ -69,9 +69,9 @@ static const struct sherd_namespace *namespace_of(const struct sherd_admission *
     return sherd_namespaces_numbered(&a->current->map->namespaces, (uint16_t)(op->ns - 1));
 }
 
-static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sherd_op *user)
+static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sherd_op *user,
+                     const struct sherd_namespace *ns)
 {
-    const struct sherd_namespace *ns = namespace_of(a, user);
     struct sherd_plan plan = sherd_plan_of(user->kind);
     struct sherd_operation *op = &run->op;
     uint16_t ns_id = ns ? ns->id : 0;
@@ -167,11 +167,11 @@ bool sherd_admission_can_start(const struct sherd_admission *a)
 }
 
 /* Why the operation is not to be started at all; SHERD_OK: it is. */
-static enum sherd_outcome refuse(const struct sherd_admission *a, const struct sherd_op *op)
+static enum sherd_outcome refuse(const struct sherd_admission *a, const struct sherd_op *op,
+                                 const struct sherd_namespace *ns)
 {
     bool is_own = *(const uint8_t *)op->key.data == SHERD_OWN_KEY;
     uint64_t size = sherd_plan_of(op->kind).is_join ? (uint64_t)op->number : op->value.size;
-    const struct sherd_namespace *ns = namespace_of(a, op);
 
     if (!ns && (op->ns != 0 || a->current->ns_name[0] != '\0')) return SHERD_NO_NAMESPACE;
     if (ns && !is_own && sherd_rules_forbid(ns, size)) return SHERD_TOO_BIG;
@@ -184,7 +184,15 @@ static enum sherd_outcome refuse(const struct sherd_admission *a, const struct s
 /* Starts the next operation, or ends it, and adds its weight to *bytes. False: it has to wait. */
 static bool start_next(struct sherd_admission *a, struct sherd_op *user, uint64_t *bytes)
 {
-    enum sherd_outcome refused = refuse(a, user);
+    const struct sherd_namespace *ns = namespace_of(a, user);
+
+    if (ns && ns->strategy == SHERD_STRATEGY_RAFT) {
+        dequeue(a, user, before_next(a));
+        a->divert(a->divert_context, user, ns);
+        return true;
+    }
+
+    enum sherd_outcome refused = refuse(a, user, ns);
     struct sherd_run *run = refused == SHERD_OK ? sherd_pool_take(a->pool) : NULL;
 
     if (refused == SHERD_OK && !run) {
@@ -197,7 +205,7 @@ static bool start_next(struct sherd_admission *a, struct sherd_op *user, uint64_
         sherd_results_end(a->results, user, refused);
         return true;
     }
-    fill_run(a, run, user);
+    fill_run(a, run, user, ns);
     sherd_pool_launch(a->pool, run);
     *bytes += run->share.bytes;
     /* Its checksum has just brought it into the cache: it is encoded now, and so passes smaller

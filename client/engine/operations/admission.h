@@ -24,6 +24,9 @@ struct sherd_admission {
     struct sherd_stepper *stepper;
     struct sherd_results *results;
     bool is_server;
+    /* Takes over an operation on a key of a Raft namespace, which needs no run. */
+    void (*divert)(void *context, struct sherd_op *op, const struct sherd_namespace *ns);
+    void *divert_context;
 
     bool lacks_run;           /* this turn found no memory for another; the next one tries again */
     uint64_t forgotten_count; /* waiting operations that their callers took back, ever */

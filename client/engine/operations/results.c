@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/engine/operations/waiting.h"
+#include "client/value/value.h"
 #include "coord/operation/absence.h"
 #include "coord/operation/transaction.h"
 
@@ -47,13 +48,6 @@ void sherd_results_end(struct sherd_results *results, struct sherd_op *op,
     tell(results, op, outcome, counted_from_us);
 }
 
-static void *copy_of(const void *data, size_t size)
-{
-    void *copy = size != 0 ? malloc(size) : NULL;
-
-    return copy ? memcpy(copy, data, size) : NULL;
-}
-
 /* The last caller of a run gets its bytes, and those before get copies. Returns false if there is
  * no memory for one. */
 static bool hand_over_found(struct sherd_run *run, struct sherd_op *op)
@@ -66,12 +60,9 @@ static bool hand_over_found(struct sherd_run *run, struct sherd_op *op)
         run->found = (struct sherd_value){0};
         return true;
     }
-    op->result.data = copy_of(found->data, found->size);
-    op->result.attributes.data = copy_of(found->attributes.data, found->attributes.size);
-    if ((op->result.data || found->size == 0) &&
-        (op->result.attributes.data || found->attributes.size == 0))
+    if (sherd_value_copy_bytes(&op->result, (struct sherd_bytes){found->data, found->size},
+                               found->attributes) == 0)
         return true;
-    sherd_value_fini(&op->result);
     op->size = 0;
     return false;
 }
@@ -112,6 +103,18 @@ static void fill_number(struct sherd_op *op, int64_t number)
     op->result.data = malloc(TEXT_SIZE);
     if (op->result.data)
         op->result.size = (size_t)snprintf(op->result.data, TEXT_SIZE, "%" PRId64, number);
+}
+
+void sherd_results_succeed(struct sherd_results *results, struct sherd_op *op,
+                           const struct sherd_op_yield *yield)
+{
+    uint64_t counted_from_us = sherd_waiting_counted_from_us(op);
+
+    sherd_op_clear_results(op);
+    op->result = yield->value;
+    op->size = yield->size;
+    if (op->kind == SHERD_OP_INCREMENT) fill_number(op, yield->number);
+    tell(results, op, SHERD_OK, counted_from_us);
 }
 
 /* An interim number was never stored, so no condition may match its version. Epochs begin at 1, and

@@ -1,6 +1,6 @@
 /* results.h - gives callers the outcomes of their operations, in the terms of sherd.h.
  *
- * Both functions call the operation's `done`, which may submit, forget or free operations. */
+ * All functions call the operation's `done`, which may submit, forget or free operations. */
 #ifndef SHERD_CLIENT_ENGINE_OPERATIONS_RESULTS_H
 #define SHERD_CLIENT_ENGINE_OPERATIONS_RESULTS_H
 
@@ -23,5 +23,16 @@ void sherd_results_answer(struct sherd_results *results, struct sherd_run *run);
 /* Ends an operation that has no run, with no result but its outcome. */
 void sherd_results_end(struct sherd_results *results, struct sherd_op *op,
                        enum sherd_outcome outcome);
+
+/* The results of an operation that has succeeded without a run. */
+struct sherd_op_yield {
+    struct sherd_value value; /* of an INCREMENT, without the number's text */
+    uint64_t size;
+    int64_t number;
+};
+
+/* Ends such an operation with OK. Its caller owns the value. */
+void sherd_results_succeed(struct sherd_results *results, struct sherd_op *op,
+                           const struct sherd_op_yield *yield);
 
 #endif

@@ -81,13 +81,23 @@ static bool must_write(const struct gateway_slot *slot)
            (slot->item.was_set || slot->need == GATEWAY_NEED_NOTHING || was_found(&slot->read));
 }
 
-/* Only a transaction can delete a key on the condition that it has no value. */
+static bool is_in_raft(const struct gateway_batch *b, const struct gateway_slot *slot)
+{
+    struct sherd_ns_rules rules;
+
+    return sherd_ns_rules(b->client, slot->key->ns, &rules) && rules.engine == SHERD_NS_RAFT;
+}
+
+static bool deletes_if_absent(const struct gateway_slot *slot)
+{
+    return !slot->item.exists && slot->need != GATEWAY_NEED_NOTHING && !was_found(&slot->read);
+}
+
+/* Only a transaction can delete a key on the condition that it has no value. A Raft namespace has
+ * none, and takes a compare-and-set of a value that has expired instead. */
 static bool needs_transaction(const struct gateway_batch *b)
 {
-    const struct gateway_slot *slot = &b->slots[0];
-
-    return b->slot_count > 1 ||
-           (!slot->item.exists && slot->need != GATEWAY_NEED_NOTHING && !was_found(&slot->read));
+    return b->slot_count > 1 || (deletes_if_absent(b->slots) && !is_in_raft(b, b->slots));
 }
 
 static struct sherd_op *describe_write(struct gateway_slot *slot)
@@ -119,7 +129,10 @@ static int write_one(struct gateway_batch *b)
 
     op->done = on_written;
     op->context = b;
-    if (slot->need != GATEWAY_NEED_NOTHING) {
+    if (deletes_if_absent(slot)) {
+        op->kind = SHERD_OP_CAS;
+        op->expires_ms = 1;
+    } else if (slot->need != GATEWAY_NEED_NOTHING) {
         op->kind = slot->item.has_new_value ? SHERD_OP_CAS : SHERD_OP_TOUCH;
         if (!slot->item.exists) op->kind = SHERD_OP_REMOVE;
         if (op->kind == SHERD_OP_TOUCH) op->value = op->attributes = (struct sherd_bytes){0};
@@ -265,9 +278,17 @@ static void validate(struct gateway_batch *b)
     read_more(b);
 }
 
+/* Several keys can be neither written nor read at one instant if one of them is in etcd. */
+static bool is_supported(const struct gateway_batch *b)
+{
+    for (size_t i = 0; b->slot_count > 1 && i < b->slot_count; i++)
+        if (is_in_raft(b, &b->slots[i])) return false;
+    return true;
+}
+
 static void run(struct gateway_batch *b)
 {
-    enum sherd_outcome outcome = run_jobs(b);
+    enum sherd_outcome outcome = is_supported(b) ? run_jobs(b) : SHERD_UNSUPPORTED;
     bool writes = false;
 
     for (size_t i = 0; i < b->slot_count; i++)

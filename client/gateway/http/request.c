@@ -254,7 +254,8 @@ bool http_fail(struct http_request *r, unsigned status, const char *code, const 
 static unsigned status_of(enum sherd_outcome outcome)
 {
     switch (outcome) {
-    case SHERD_BAD_ARGUMENT: return MHD_HTTP_BAD_REQUEST;
+    case SHERD_BAD_ARGUMENT:
+    case SHERD_UNSUPPORTED: return MHD_HTTP_BAD_REQUEST;
     case SHERD_DENIED: return MHD_HTTP_FORBIDDEN;
     case SHERD_NOT_FOUND:
     case SHERD_NO_NAMESPACE: return MHD_HTTP_NOT_FOUND;

@@ -609,7 +609,7 @@ SHERD_API int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *
  * good; `default` stays. CONFLICT: there is one of this name; NO_NAMESPACE: there is none;
  * NO_QUORUM: fewer nodes are up than the code needs, or too few of `default` (to create or drop),
  * or the keeper is not; FULL: there are 16; BAD_ARGUMENT; UNCERTAIN: it may still come;
- * UNSUPPORTED: the engine lacks a rule, or is RAFT in a cluster without etcd. -EINVAL: the name is
+ * UNSUPPORTED: the engine is RAFT, and the cluster has no etcd. -EINVAL: the name is
  * too long, or `rules` names none or an unknown one. */
 SHERD_API int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns,
                               enum sherd_outcome *outcome);

@@ -1,0 +1,227 @@
+#include "client/engine/raft/queue.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/engine/operations/waiting.h"
+
+enum { EXPIRE_US = 20000 };
+
+struct sherd_raft_entry {
+    struct sherd_raft_task task; /* first */
+    struct sherd_raft_queue *queue;
+    struct sherd_op *op;
+    struct sherd_raft_entries *list;   /* blocked, ready or running */
+    struct sherd_raft_entries *bucket; /* NULL for a read */
+    TAILQ_ENTRY(sherd_raft_entry) link, bucket_link;
+    uint8_t key[];
+};
+
+static void move_to(struct sherd_raft_entry *e, struct sherd_raft_entries *list)
+{
+    struct sherd_raft_queue *q = e->queue;
+
+    if (e->list) TAILQ_REMOVE(e->list, e, link);
+    q->running_count -= e->list == &q->running;
+    e->list = list;
+    q->running_count += list == &q->running;
+    if (list) TAILQ_INSERT_TAIL(list, e, link);
+}
+
+static bool have_same_key(const struct sherd_raft_entry *a, const struct sherd_raft_entry *b)
+{
+    return a->task.key.size == b->task.key.size && memcmp(a->key, b->key, a->task.key.size) == 0;
+}
+
+static bool follows_a_write(struct sherd_raft_entry *e)
+{
+    struct sherd_raft_entry *at = e;
+
+    while ((at = TAILQ_PREV(at, sherd_raft_entries, bucket_link)) != NULL)
+        if (have_same_key(at, e)) return true;
+    return false;
+}
+
+static void release_follower(struct sherd_raft_entry *e)
+{
+    struct sherd_raft_entry *at = TAILQ_NEXT(e, bucket_link);
+
+    while (at && !have_same_key(at, e))
+        at = TAILQ_NEXT(at, bucket_link);
+    if (at) move_to(at, &e->queue->ready);
+}
+
+static void discard(struct sherd_raft_entry *e)
+{
+    if (e->bucket && e->list != &e->queue->blocked) release_follower(e);
+    if (e->bucket) TAILQ_REMOVE(e->bucket, e, bucket_link);
+    move_to(e, NULL);
+    sherd_raft_task_fini(&e->task);
+    free(e);
+}
+
+static void end(struct sherd_raft_entry *e, enum sherd_outcome outcome)
+{
+    struct sherd_results *results = e->queue->results;
+    struct sherd_op_yield yield = e->task.yield;
+    struct sherd_op *op = e->op;
+
+    if (outcome == SHERD_OK) e->task.yield.value = (struct sherd_value){0};
+    discard(e);
+    if (outcome == SHERD_OK)
+        sherd_results_succeed(results, op, &yield);
+    else
+        sherd_results_end(results, op, outcome);
+}
+
+static void watch_deadlines(struct sherd_raft_queue *q)
+{
+    if (TAILQ_EMPTY(&q->ready) && TAILQ_EMPTY(&q->blocked))
+        sherd_alarms_cancel(q->relay->alarms, &q->expiry);
+    else if (!q->expiry.is_set)
+        sherd_alarms_set(q->relay->alarms, &q->expiry, q->relay->peers->now_us + EXPIRE_US);
+}
+
+/* A task that ends as it starts leads back here, which must not nest. */
+static void start_ready(struct sherd_raft_queue *q)
+{
+    if (q->is_starting) return;
+    q->is_starting = true;
+    while (!TAILQ_EMPTY(&q->ready) && q->running_count < SHERD_RAFT_RUNNING_MAX) {
+        struct sherd_raft_entry *e = TAILQ_FIRST(&q->ready);
+
+        move_to(e, &q->running);
+        sherd_raft_task_start(&e->task);
+    }
+    q->is_starting = false;
+    watch_deadlines(q);
+}
+
+static void on_task_done(struct sherd_raft_task *task, enum sherd_outcome outcome)
+{
+    struct sherd_raft_entry *e = (struct sherd_raft_entry *)task;
+    struct sherd_raft_queue *q = e->queue;
+
+    end(e, outcome);
+    start_ready(q);
+}
+
+/* A caller's `done` may take any other entry away, so the late ones are first moved to the front,
+ * where each can be found without a pointer that was kept across that call. */
+static void expire(struct sherd_raft_entries *list, uint64_t now_us)
+{
+    struct sherd_raft_entries late = TAILQ_HEAD_INITIALIZER(late);
+    struct sherd_raft_entry *e, *next;
+
+    TAILQ_FOREACH_SAFE(e, list, link, next)
+    {
+        if (e->task.deadline_us > now_us) continue;
+        TAILQ_REMOVE(list, e, link);
+        TAILQ_INSERT_TAIL(&late, e, link);
+    }
+    TAILQ_CONCAT(&late, list, link);
+    TAILQ_CONCAT(list, &late, link);
+    while ((e = TAILQ_FIRST(list)) != NULL && e->task.deadline_us <= now_us)
+        end(e, SHERD_TIMEOUT);
+}
+
+static void on_expiry(void *context)
+{
+    struct sherd_raft_queue *q = context;
+
+    expire(&q->blocked, q->relay->peers->now_us);
+    expire(&q->ready, q->relay->peers->now_us);
+    start_ready(q);
+}
+
+void sherd_raft_queue_init(struct sherd_raft_queue *q, struct sherd_relay *relay,
+                           struct sherd_results *results)
+{
+    *q = (struct sherd_raft_queue){
+        .relay = relay, .results = results, .expiry = {.ring = on_expiry, .context = q}
+    };
+    TAILQ_INIT(&q->blocked);
+    TAILQ_INIT(&q->ready);
+    TAILQ_INIT(&q->running);
+    for (size_t i = 0; i < SHERD_RAFT_BUCKETS; i++)
+        TAILQ_INIT(&q->writes[i]);
+}
+
+void sherd_raft_queue_fini(struct sherd_raft_queue *q)
+{
+    struct sherd_raft_entries *lists[] = {&q->blocked, &q->ready, &q->running};
+    struct sherd_raft_entry *e, *next;
+
+    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+        TAILQ_FOREACH_SAFE(e, lists[i], link, next)
+        {
+            sherd_raft_task_fini(&e->task);
+            free(e);
+        }
+    }
+}
+
+static bool is_supported(const struct sherd_op *op)
+{
+    return sherd_op_kind_is_public(op->kind) && op->kind != SHERD_OP_EXPLAIN &&
+           *(const uint8_t *)op->key.data != SHERD_OWN_KEY;
+}
+
+static struct sherd_raft_entry *new_entry(struct sherd_raft_queue *q, struct sherd_op *op,
+                                          const struct sherd_namespace *ns)
+{
+    uint8_t key[SHERD_KEY_BYTES_MAX];
+    size_t key_size = sherd_key_in(ns->id, op->key, key);
+    struct sherd_raft_entry *e = calloc(1, sizeof(*e) + key_size);
+
+    if (!e) return NULL;
+    e->queue = q;
+    e->op = op;
+    e->task = (struct sherd_raft_task){
+        .relay = q->relay,
+        .op = op,
+        .key = {memcpy(e->key, key, key_size), key_size},
+        .deadline_us = sherd_waiting_deadline_us(op),
+        .ttl_ms = ns->ttl_ms,
+        .value_bytes_max = sherd_maps_value_max(ns),
+        .done = on_task_done,
+    };
+    return e;
+}
+
+void sherd_raft_queue_add(struct sherd_raft_queue *q, struct sherd_op *op,
+                          const struct sherd_namespace *ns)
+{
+    struct sherd_raft_entry *e = is_supported(op) ? new_entry(q, op, ns) : NULL;
+
+    if (!e) {
+        sherd_results_end(q->results, op, is_supported(op) ? SHERD_NO_MEMORY : SHERD_UNSUPPORTED);
+        return;
+    }
+    op->internal = e;
+    if (sherd_plan_of(op->kind).is_write) {
+        uint64_t hash = sherd_maps_hash_key(q->relay->current->map, e->task.key);
+
+        e->bucket = &q->writes[hash % SHERD_RAFT_BUCKETS];
+        TAILQ_INSERT_TAIL(e->bucket, e, bucket_link);
+    }
+    move_to(e, e->bucket && follows_a_write(e) ? &q->blocked : &q->ready);
+    start_ready(q);
+}
+
+/* What this makes ready is started by the alarm, because nobody is called back outside a poll. */
+void sherd_raft_queue_forget(struct sherd_raft_queue *q, const struct sherd_op *op)
+{
+    struct sherd_raft_entries *lists[] = {&q->running, &q->ready, &q->blocked};
+    struct sherd_raft_entry *e;
+
+    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+        TAILQ_FOREACH(e, lists[i], link)
+        {
+            if (e->op != op) continue;
+            discard(e);
+            watch_deadlines(q);
+            return;
+        }
+    }
+}
