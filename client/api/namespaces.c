@@ -23,6 +23,8 @@ _Static_assert((int)SHERD_NS_COMPRESS == (int)SHERD_RULE_COMPRESS &&
                "rules have the same bits");
 _Static_assert((int)SHERD_NS_NAME_SIZE == (int)SHERD_NAMESPACE_BYTES_MAX, "names are as long");
 
+enum { REPEAT_US = 300000 }; /* how often a change is sent while no map shows it */
+
 static bool have_disks(const struct sherd_map *map)
 {
     for (uint16_t i = 0; i < map->node_count; i++)
@@ -108,45 +110,115 @@ static enum sherd_outcome outcome_of(uint8_t reason)
     }
 }
 
-/* Until the keeper takes it up: it may be busy with another one. *before: the version of the
- * last map without the change. */
-static int ask(struct sherd_client *c, const struct sherd_namespace_change *change, uint64_t end_us,
-               uint64_t *before, enum sherd_outcome *outcome)
+/* A change that the keeper may have taken up. A keeper forgets that when it fails. */
+struct pending {
+    const struct sherd_namespace_change *change;
+    uint64_t end_us;
+    uint64_t before;  /* the version of the last map without the change */
+    int old_id;       /* of the namespace of this name, in our map when it was sent; -1: none */
+    bool is_taken_up; /* the keeper has said so; else its answer was lost */
+};
+
+static int id_in(const struct sherd_map *map, const struct sherd_namespace_change *change)
+{
+    const struct sherd_namespace *ns =
+        map ? sherd_namespaces_named(&map->namespaces, change->ns.name) : NULL;
+
+    return ns ? ns->id : -1;
+}
+
+static int send_change(struct sherd_client *c, const struct pending *p, struct sherd_question *q)
 {
     uint8_t body[SHERD_NAMESPACE_CHANGE_BYTES_MAX];
-    struct sherd_question q;
-    int rc = 0;
+    int rc;
 
+    q->node = SHERD_KEEPER;
+    q->kind = SHERD_NAMESPACE;
+    q->want = SHERD_SEALED;
+    q->body = (struct sherd_bytes){body, sherd_namespace_change_encode(p->change, body)};
+    rc = sherd_nodes_ask_until(c, q, 1, p->end_us);
+    q->body = (struct sherd_bytes){NULL, 0};
+    return rc;
+}
+
+/* Until the keeper takes it up, as it may be busy with another one, or its answer is lost. */
+static int ask(struct sherd_client *c, struct pending *p, enum sherd_outcome *outcome)
+{
+    struct sherd_engine *e = sherd_client_engine(c);
+    struct sherd_question q;
+    int rc = sherd_engine_map(e) ? 0 : sherd_engine_wait_for_map(e, sherd_client_timeout_ms(c));
+
+    if (rc < 0) return rc;
     do {
-        q = (struct sherd_question){
-            .node = SHERD_KEEPER, .kind = SHERD_NAMESPACE, .want = SHERD_SEALED};
-        q.body = (struct sherd_bytes){body, sherd_namespace_change_encode(change, body)};
-        rc = sherd_nodes_ask(c, &q, 1);
-        if (rc == 0 && q.reason == SHERD_REASON_SEALING)
-            rc = sherd_engine_poll(sherd_client_engine(c), SHERD_POLL_MS);
-    } while (rc >= 0 && q.reason == SHERD_REASON_SEALING && sherd_clock_now_us() < end_us);
-    *before = q.map_version;
+        q = (struct sherd_question){0};
+        p->old_id = id_in(sherd_engine_map(e), p->change);
+        rc = send_change(c, p, &q);
+        if (rc == 0 && q.reason == SHERD_REASON_SEALING) rc = sherd_engine_poll(e, SHERD_POLL_MS);
+    } while (rc >= 0 && q.reason == SHERD_REASON_SEALING && sherd_clock_now_us() < p->end_us);
+    p->is_taken_up = q.outcome == SHERD_OK;
+    p->before = q.map_version;
     *outcome = q.outcome == SHERD_DENIED ? outcome_of(q.reason) : q.outcome;
     return rc < 0 ? rc : 0;
+}
+
+/* UNCERTAIN as long as the map does not tell. */
+static enum sherd_outcome judge(const struct pending *p, const struct sherd_map *map)
+{
+    int id = id_in(map, p->change);
+
+    if (map->version <= p->before) return SHERD_UNCERTAIN;
+    if (is_taken(map, p->change)) return SHERD_CONFLICT;
+    if (!is_in(map, p->change)) return SHERD_UNCERTAIN;
+    if (p->is_taken_up || id != p->old_id || p->change->action == SHERD_NAMESPACE_SET)
+        return SHERD_OK;
+    return id < 0 ? SHERD_NO_NAMESPACE : SHERD_CONFLICT; /* it was so before */
+}
+
+/* Sends the change again, for exactly this map, which lacks it. So it cannot take effect twice,
+ * nor hit another namespace that has got the name. */
+static int repeat(struct sherd_client *c, struct pending *p, const struct sherd_map *map,
+                  enum sherd_outcome *outcome)
+{
+    struct sherd_question q = {.is_pinned = true, .for_map = map->version};
+    int id = id_in(map, p->change), rc;
+
+    if (map->version < p->before || (id >= 0 && id != p->old_id)) return 0;
+    rc = send_change(c, p, &q);
+    if (q.outcome == SHERD_OK) {
+        p->is_taken_up = true;
+        p->before = q.map_version;
+    }
+    /* These depend on the map alone, so no earlier attempt can have fared better. */
+    if (q.reason == SHERD_REASON_EXISTS || q.reason == SHERD_REASON_MISSING ||
+        q.reason == SHERD_REASON_FULL || q.reason == SHERD_REASON_BAD)
+        *outcome = outcome_of(q.reason);
+    return rc;
 }
 
 static int change(struct sherd_client *c, const struct sherd_namespace_change *wanted,
                   enum sherd_outcome *outcome)
 {
-    uint64_t end_us = sherd_clock_now_us() + sherd_client_timeout_ms(c) * UINT64_C(1000);
-    uint64_t before = 0;
-    int rc = ask(c, wanted, end_us, &before, outcome);
+    struct sherd_engine *e = sherd_client_engine(c);
+    struct pending p = {
+        .change = wanted,
+        .end_us = sherd_clock_now_us() + sherd_client_timeout_ms(c) * UINT64_C(1000),
+    };
+    int rc = ask(c, &p, outcome);
+    uint64_t repeat_us = p.is_taken_up ? sherd_clock_now_us() + REPEAT_US : 0;
 
-    while (rc >= 0 && *outcome == SHERD_OK) {
-        const struct sherd_map *map = sherd_engine_map(sherd_client_engine(c));
+    if (rc < 0 || (*outcome != SHERD_OK && *outcome != SHERD_UNCERTAIN)) return rc;
+    while (rc >= 0) {
+        const struct sherd_map *map = sherd_engine_map(e); /* the request has named one */
 
-        if (map && map->version > before) {
-            if (is_taken(map, wanted)) *outcome = SHERD_CONFLICT;
-            if (*outcome != SHERD_OK || is_in(map, wanted)) break;
+        *outcome = judge(&p, map);
+        if (*outcome != SHERD_UNCERTAIN || sherd_clock_now_us() >= p.end_us) break;
+        if (sherd_clock_now_us() >= repeat_us) {
+            rc = repeat(c, &p, map, outcome);
+            repeat_us = sherd_clock_now_us() + REPEAT_US;
+            if (rc < 0 || *outcome != SHERD_UNCERTAIN) break;
         }
-        if (sherd_clock_now_us() >= end_us) *outcome = SHERD_UNCERTAIN;
-        sherd_engine_refresh(sherd_client_engine(c));
-        rc = sherd_engine_poll(sherd_client_engine(c), SHERD_POLL_MS);
+        sherd_engine_refresh(e);
+        rc = sherd_engine_poll(e, SHERD_POLL_MS);
     }
     return rc < 0 ? rc : 0;
 }

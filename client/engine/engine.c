@@ -719,6 +719,13 @@ bool sherd_engine_incarnation_of(const struct sherd_engine *e, uint16_t node, ui
     return p != NULL;
 }
 
+const char *sherd_engine_seed(const struct sherd_engine *e, uint16_t place)
+{
+    const struct sherd_peer *p = place < e->peers.count ? e->peers.list[place] : NULL;
+
+    return p && p != e->peers.keeper ? p->endpoint : NULL;
+}
+
 uint64_t sherd_engine_life_at(struct sherd_engine *e, const char *endpoint, uint64_t sought)
 {
     struct sherd_peer *p;

@@ -34,7 +34,7 @@ struct sherd_engine_config {
     void *zmq_context;        /* NULL: the engine takes a shared one (contexts.h) */
     const char *const *seeds; /* endpoints to ask for the first map; may be empty in a server */
     size_t seed_count;
-    const char *keeper; /* endpoint; NULL: not known */
+    const char *keeper; /* endpoint to try first; NULL: the nodes are asked at once */
     const char *ns;     /* keys are those of this namespace, and its rules hold; NULL: keys are
                            as nodes know them (coord/map/namespace.h) */
     int self_node;      /* -1; in a server: this node is reached at self_endpoint instead */
@@ -108,6 +108,9 @@ bool sherd_engine_is_looking(const struct sherd_engine *e);
  */
 void sherd_engine_doubt_keeper(struct sherd_engine *e, bool doubts);
 
+/* The endpoint of the seed at this place, or NULL. Only for a client that has no map yet. */
+const char *sherd_engine_seed(const struct sherd_engine *e, uint16_t place);
+
 /* The life that answers at an endpoint, or 0. If that is not the one `sought`, a lost connection
  * is tried again without the pause; and within a second one is made anew that is late, or leads to
  * a life that the map does not have there. */
@@ -128,9 +131,9 @@ int sherd_engine_take_map(struct sherd_engine *e, struct sherd_bytes encoded);
  * exactly once (not after close): `answer` is NULL when none came within timeout_ms, or the
  * connection was lost; its views live until `done` returns. Nothing is ever sent twice.
  * 0, -ENOMEM, -ENOTCONN (unknown node, not connected now, or for keys and not known to be of this
- * cluster): then `done` is not called. The first call to the keeper from a client begins to connect
- * to it, and is -ENOTCONN. In a client without a map, `node` is the seed at that place, once that
- * has said that it has none either. */
+ * cluster): then `done` is not called. A call to the keeper has it looked for during timeout_ms,
+ * and is -ENOTCONN until it is found. In a client without a map, `node` is the seed at that place,
+ * once that has said that it has none either. */
 int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_request *request,
                       uint32_t timeout_ms, sherd_call_done *done, void *context);
 

@@ -445,7 +445,6 @@ const struct cli_command cli_ns_create = {
                CLI_TAKES(TIER) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA) | CLI_TAKES(ENGINE),
     .words_min = 1,
     .words_max = 1,
-    .needs_conf = true,
     .run = run_create,
 };
 
@@ -463,7 +462,6 @@ const struct cli_command cli_ns_set = {
                CLI_TAKES(SHED_PARITY) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA),
     .words_min = 1,
     .words_max = 1,
-    .needs_conf = true,
     .run = run_set,
 };
 
@@ -476,6 +474,5 @@ const struct cli_command cli_ns_drop = {
     .options = CLI_TAKES(YES),
     .words_min = 1,
     .words_max = 1,
-    .needs_conf = true,
     .run = run_drop,
 };

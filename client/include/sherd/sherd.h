@@ -78,7 +78,7 @@ struct sherd_options {
  * others take the last ones during this call, libzmq aborts the process). Whether there is such a
  * namespace, operations will tell: NO_NAMESPACE. `conf` is read with libconfuse, which has one
  * lexer for the process: a program that may be parsing with it meanwhile must use `seeds`.
- * Open anew if the keeper has moved, or all nodes at once, or the cluster was made anew. */
+ * Open anew if all nodes have moved at once, or the cluster was made anew. */
 SHERD_API int sherd_open(const struct sherd_options *options, struct sherd_client **out,
                          char *error, size_t error_size);
 
@@ -603,9 +603,9 @@ SHERD_API int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS
 SHERD_API int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *ns,
                             enum sherd_outcome *outcome);
 
-/* Changes, made by the keeper: a client opened by `seeds` does not know it, and gets NO_QUORUM. OK
- * once the nodes are told. `set` changes the `rules` that are named (enum sherd_ns_rule, or-ed), so
- * it undoes no change of others. What is in a namespace that is dropped is gone at once and for
+/* Changes, made by the keeper, or by its successor if it fails within the timeout. The outcome is
+ * OK once the nodes are told. `set` changes the `rules` that are named (enum sherd_ns_rule, or-ed),
+ * so it undoes no change of others. What is in a namespace that is dropped is gone at once and for
  * good; `default` stays. CONFLICT: there is one of this name; NO_NAMESPACE: there is none;
  * NO_QUORUM: fewer nodes are up than the code needs, or too few of `default` (to create or drop),
  * or the keeper is not; FULL: there are 16; BAD_ARGUMENT; UNCERTAIN: it may still come;
@@ -630,6 +630,16 @@ struct sherd_cluster_info {
 };
 SHERD_API int sherd_cluster_describe(struct sherd_client *c, enum sherd_outcome *outcome,
                                      struct sherd_cluster_info *out);
+
+struct sherd_node_info {
+    char endpoint[128];
+    char zone[32]; /* empty if it has none */
+};
+
+/* Describes a node as the newest map that the client has, and does not wait. Without a map, it
+ * describes the seed at that place. False: there is no such node. */
+SHERD_API bool sherd_node_describe(const struct sherd_client *c, uint16_t node,
+                                   struct sherd_node_info *out);
 
 /* How many partitions clients cannot use at present. Lost partitions are not counted. */
 struct sherd_outage {
