@@ -31,13 +31,15 @@ struct sherd_etcd_request {
     uint32_t timeout_ms; /* for all attempts together; 0: SHERD_ETCD_TIMEOUT_MS */
 };
 
-/* `status` is 0, or one of these. Only after -ETIMEDOUT may the request have had an effect.
+/* `status` is 0, or one of these. After -ETIMEDOUT and -ENOSPC the request may have had an effect,
+ * and after the others only if it is repeatable.
  *   -ETIMEDOUT  it was sent, and no answer says what became of it; it may even take effect later
  *   -ENOTCONN   no member could be reached, or none has a leader
  *   -EACCES     etcd refuses the user, or the user may not touch these keys
- *   -ENOSPC     etcd's database has reached its quota
+ *   -ENOSPC     etcd's database has reached its quota; etcd may apply the write that reaches it
  *   -EMSGSIZE   the request is too large
  *   -ENOENT     the lease that it names does not exist
+ *   -EEXIST     the lease that it is to grant exists
  *   -ERANGE     the revision that it names has been compacted, or lies in the future
  *   -EPROTO     any other refusal
  *   -ENOMEM

@@ -73,12 +73,12 @@ json_t *sherd_etcd_put(struct sherd_bytes key, struct sherd_bytes value, int64_t
 }
 
 static json_t *if_equal(struct sherd_bytes key, const char *target, const char *member,
-                        int64_t revision)
+                        int64_t number)
 {
     json_t *condition = sherd_etcd_with(sherd_etcd_key(key), "target", json_string(target));
 
     condition = sherd_etcd_with(condition, "result", json_string("EQUAL"));
-    return sherd_etcd_with(condition, member, sherd_etcd_number(revision));
+    return sherd_etcd_with(condition, member, sherd_etcd_number(number));
 }
 
 json_t *sherd_etcd_if_modified_at(struct sherd_bytes key, int64_t revision)
@@ -89,6 +89,11 @@ json_t *sherd_etcd_if_modified_at(struct sherd_bytes key, int64_t revision)
 json_t *sherd_etcd_if_created_at(struct sherd_bytes key, int64_t revision)
 {
     return if_equal(key, "CREATE", "create_revision", revision);
+}
+
+json_t *sherd_etcd_if_leased_to(struct sherd_bytes key, int64_t lease)
+{
+    return if_equal(key, "LEASE", "lease", lease);
 }
 
 json_t *sherd_etcd_step(const char *kind, json_t *body)

@@ -33,6 +33,7 @@ json_t *sherd_etcd_put(struct sherd_bytes key, struct sherd_bytes value, int64_t
 /* Conditions of a transaction. The revision 0 stands for a key that does not exist. */
 json_t *sherd_etcd_if_modified_at(struct sherd_bytes key, int64_t revision);
 json_t *sherd_etcd_if_created_at(struct sherd_bytes key, int64_t revision);
+json_t *sherd_etcd_if_leased_to(struct sherd_bytes key, int64_t lease);
 
 /* A step of a transaction. `kind` is "request_range", "request_put" or "request_delete_range". */
 json_t *sherd_etcd_step(const char *kind, json_t *body);
