@@ -6,6 +6,7 @@
 #include "coord/map/placement.h"
 #include "coord/membership/succession.h"
 #include "coord/membership/takeover.h"
+#include "coord/wire/raft.h"
 
 /* ---- holders ---- */
 
@@ -81,6 +82,7 @@ static bool are_enough(const struct sherd_map *map, const struct sherd_namespace
 {
     unsigned count = 0;
 
+    if (ns->strategy == SHERD_STRATEGY_RAFT) return true;
     for (uint16_t i = 0; i < map->node_count; i++)
         count += alive[i] && map->nodes[i].weight != 0;
     return count >= (unsigned)ns->k + ns->m;
@@ -112,12 +114,34 @@ bool sherd_namespaces_can_change(const struct sherd_membership *m, const bool *a
     return have_nodes(m->map, &m->change, alive);
 }
 
+/* Of all rules, only the expiry and a lower limit on values apply to what etcd keeps. */
+static bool are_raft_rules(const struct sherd_namespace *ns)
+{
+    return !ns->compress && !ns->shed_parity && ns->min_shards == 0 && ns->quota_bytes == 0 &&
+           ns->value_bytes_max <= SHERD_RAFT_VALUE_BYTES_MAX;
+}
+
+static bool can_exist(const struct sherd_namespace *ns)
+{
+    if (ns->strategy == SHERD_STRATEGY_RAFT)
+        return ns->kind == SHERD_STORE && ns->tier == SHERD_TIER_DISK && are_raft_rules(ns);
+    return ns->strategy == SHERD_STRATEGY_ERASURE && ns->k >= 1 &&
+           ns->k + ns->m <= SHERD_SLOTS_MAX && ns->shed_parity <= (ns->kind == SHERD_CACHE) &&
+           ns->tier <= SHERD_TIER_MEMORY && sherd_namespace_allows_min_shards(ns, ns->min_shards);
+}
+
+static bool can_take_rules(const struct sherd_namespace *old,
+                           const struct sherd_namespace_change *change)
+{
+    struct sherd_namespace changed = *old;
+
+    sherd_namespace_take_rules(&changed, &change->ns, change->rules);
+    return change->ns.shed_parity <= (old->kind == SHERD_CACHE) && can_exist(&changed);
+}
+
 static enum sherd_reason refuse_new(struct sherd_membership *m, const struct sherd_namespace *ns)
 {
-    if (ns->k < 1 || ns->k + ns->m > SHERD_SLOTS_MAX || ns->shed_parity > (ns->kind == SHERD_CACHE))
-        return SHERD_REASON_BAD;
-    if (ns->tier > SHERD_TIER_MEMORY || !sherd_namespace_allows_min_shards(ns, ns->min_shards))
-        return SHERD_REASON_BAD;
+    if (!can_exist(ns)) return SHERD_REASON_BAD;
     return find_place(m->map) ? SHERD_REASON_NONE : SHERD_REASON_FULL;
 }
 
@@ -138,10 +162,7 @@ static enum sherd_reason refuse(struct sherd_membership *m,
     if (change->action == SHERD_NAMESPACE_CREATE)
         return old ? SHERD_REASON_EXISTS : refuse_new(m, ns);
     if (!old) return SHERD_REASON_MISSING;
-    if (ns->shed_parity > (old->kind == SHERD_CACHE)) return SHERD_REASON_BAD;
-    if ((change->rules & SHERD_RULE_MIN_SHARDS) &&
-        !sherd_namespace_allows_min_shards(old, ns->min_shards))
-        return SHERD_REASON_BAD;
+    if (!can_take_rules(old, change)) return SHERD_REASON_BAD;
     return change->action == SHERD_NAMESPACE_DROP && old->id == 0 ? SHERD_REASON_BAD
                                                                   : SHERD_REASON_NONE;
 }
@@ -191,8 +212,15 @@ static void create(struct sherd_membership *m, const bool *alive)
     ns->id = next->namespaces.next_id++;
     ns->first = first;
     ns->partitions = partitions;
-    for (uint16_t i = first; i < first + partitions; i++) {
+    for (uint16_t i = first; i < first + partitions; i++)
         sherd_partition_clear(&next->partitions[i]);
+    if (ns->strategy == SHERD_STRATEGY_RAFT) {
+        /* Nobody holds its partitions, as if it were dropped. Its code only says that it exists. */
+        ns->k = 1;
+        ns->m = 0;
+        return;
+    }
+    for (uint16_t i = first; i < first + partitions; i++) {
         next->partitions[i].k = ns->k;
         next->partitions[i].m = ns->m;
     }
