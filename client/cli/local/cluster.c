@@ -13,6 +13,7 @@
 #include "client/cli/local/keys.h"
 #include "client/cli/local/layout.h"
 #include "client/cli/local/local.h"
+#include "client/cli/local/members.h"
 
 enum {
     START_MS_MAX = 30000,
@@ -74,12 +75,16 @@ static int check_start_all(const struct cli *cli, const struct local *local)
     return code;
 }
 
+/* `is_new`: there is no cluster yet, and node 0 is to make the first map. */
 static int spawn_node(const struct cli *cli, const struct cli_place *place, unsigned node,
-                      bool init)
+                      bool is_new)
 {
+    enum cli_without_map without_map = CLI_WAIT_FOR_MAP;
     int code = cli_layout_make_state(cli, place, node);
 
-    return code != 0 ? code : cli_local_spawn(cli, place->dir, node, init);
+    if (is_new && node == 0) without_map = CLI_MAKE_MAP;
+    if (!is_new && cli_layout_is_candidate(place, node)) without_map = CLI_RECOVER_MAP;
+    return code != 0 ? code : cli_local_spawn(cli, place->dir, node, without_map);
 }
 
 /* Ends all servers; if `may_kill`, by force in the end. False: some have not ended. */
@@ -125,7 +130,7 @@ static int not_ready(const struct cli *cli, const struct cli_place *place, unsig
 
     return cli_fail(cli, CLI_ENVIRONMENT, "node %u is not ready after %.1f s; see %s/node-%u.log%s",
                     node, (double)ms / 1000, place->dir, node,
-                    cli_layout_has_map(place) ? "" : no_map);
+                    cli_layout_has_map(place) || cli_members_exist(place->dir) ? "" : no_map);
 }
 
 /* The first of the nodes that ended, or `last` + 1. While one is missing the others wait, too. */
@@ -191,7 +196,8 @@ static int wait_ready(struct cli *cli, const struct cli_place *place, unsigned f
 #define SHAPE                                                                                      \
     (CLI_TAKES(NODES) | CLI_TAKES(CODE) | CLI_TAKES(BASE_PORT) | CLI_TAKES(ZONES) |                \
      CLI_TAKES(MAX_MEMORY) | CLI_TAKES(RECOVERY_RATE) | CLI_TAKES(SCRUB_RATE) | CLI_TAKES(STORE) | \
-     CLI_TAKES(SYNC) | CLI_TAKES(SECURE) | CLI_TAKES(METRICS) | CLI_TAKES(MAX_DISK))
+     CLI_TAKES(SYNC) | CLI_TAKES(SECURE) | CLI_TAKES(METRICS) | CLI_TAKES(MAX_DISK) |              \
+     CLI_TAKES(ETCD))
 
 /* Whether there is anything on disk of nodes 0..count-1, whatever the configuration says now. */
 static bool is_kept(const struct cli_place *place, unsigned count)
@@ -233,7 +239,7 @@ static bool would_lose(const struct cli *cli, const struct cli_place *place, uns
 /* Looks at the cluster that was in the folder before. What it kept in memory only is gone with its
  * servers: room is made. What it has on disk is taken up again, as it is: *nodes is set.
  * Either way it keeps its kind of store, unless the options choose one, and one with keys gets keys
- * again. */
+ * again, as one with etcd members gets members. */
 static int look_at_old(struct cli *cli, const struct cli_place *place, unsigned *nodes)
 {
     char again[CLI_AGAIN_SIZE];
@@ -255,16 +261,18 @@ static int look_at_old(struct cli *cli, const struct cli_place *place, unsigned 
     if ((cli->options.given & (CLI_TAKES(STORE) | CLI_TAKES(SYNC))) == 0)
         cli->options.store = sherd_conf_store_of(old.conf.store);
     if (old.conf.credential[0] != '\0') cli->options.secure = true;
+    if (cli_members_exist(place->dir)) cli->options.etcd = true;
     running = cli_probe_count_running(place->dir, (unsigned)old.conf.node_count);
     bool has_gateway = cli_probe_pid(place->dir, CLI_GATEWAY_PROCESS) != 0;
-    if (running > 0 || has_gateway)
+    const char *others = cli_members_count_running(place->dir) > 0 ? ", and etcd" : "";
+    if (has_gateway) others = ", and the gateway";
+    if (running > 0 || others[0] != '\0')
         code = cli_fail(
             cli, CLI_ENVIRONMENT,
             "the cluster in %s is running already (%u of %zu nodes%s): 'sherd cluster start%s' "
             "starts the others, 'sherd cluster down%s' stops it; or choose another --dir or "
             "--name",
-            place->dir, running, old.conf.node_count, has_gateway ? ", and the gateway" : "", again,
-            again);
+            place->dir, running, old.conf.node_count, others, again, again);
     else if (!may_be_kept(&old))
         cli_layout_remove(place, (unsigned)old.conf.node_count);
     else if ((cli->options.given & SHAPE) != 0 && !cli_layout_is_written(cli, place))
@@ -283,13 +291,16 @@ static int look_at_old(struct cli *cli, const struct cli_place *place, unsigned 
 /* `init`: there is no cluster yet, and the keeper is to make the first map. */
 static int start_all(struct cli *cli, const struct cli_place *place, unsigned count, bool init)
 {
-    int code = 0;
+    int code = init && cli->options.etcd ? cli_members_add(cli, place, NULL, &is_interrupted)
+                                         : cli_members_start(cli, place->dir, &is_interrupted);
 
     for (unsigned i = 0; i < count && code == 0; i++)
-        code = spawn_node(cli, place, i, init && i == 0);
+        code = spawn_node(cli, place, i, init);
     if (code == 0) code = wait_ready(cli, place, 0, count - 1, true);
     if (code == 0 && cli->options.gateway) code = cli_gateway_start(cli, place, &is_interrupted);
-    if (code != 0) end_all(place->dir, count, init || !would_lose(cli, place, count));
+    if (code == 0) return 0;
+    end_all(place->dir, count, init || !would_lose(cli, place, count));
+    cli_members_stop(place->dir);
     return code;
 }
 
@@ -331,9 +342,10 @@ static void print_metrics(const struct cli *cli, const struct cli_place *place)
 /* Prints the result of a start as JSON, with the gateway if one was asked for. */
 static int print_json(const struct cli *cli, const struct cli_place *place, json_t *result)
 {
-    json_t *metrics = describe_metrics(cli, place);
+    json_t *metrics = describe_metrics(cli, place), *members = cli_members_describe(place->dir);
 
     if (metrics != NULL) json_object_set_new(result, "metrics", metrics);
+    if (members != NULL) json_object_set_new(result, "etcd", members);
     if (cli->options.gateway)
         json_object_set_new(result, "gateway", cli_gateway_describe(cli, place));
     return cli_print_json(result);
@@ -342,7 +354,11 @@ static int print_json(const struct cli *cli, const struct cli_place *place, json
 static int print_addresses(const struct cli *cli, const struct cli_place *place)
 {
     json_t *gateway = cli->options.gateway ? cli_gateway_describe(cli, place) : NULL;
+    json_t *members = cli_members_describe(place->dir);
 
+    if (members != NULL) puts("the keeper's state is in etcd:");
+    cli_members_print(members);
+    json_decref(members);
     print_metrics(cli, place);
     cli_gateway_print_usage(gateway);
     if (gateway != NULL && cli_keys_exist(place->dir))
@@ -380,7 +396,8 @@ static int print_up(const struct cli *cli, const struct cli_place *place)
                                     cli_json_text(place->conf), "nodes", (int)o->nodes, "code",
                                     o->code, "base_port", (int)first, "keeper_node", 0,
                                     "keeper_port", (int)last + 1));
-    printf("%s at %s on ports %llu to %llu; node 0 carries the keeper, on port %llu\n"
+    printf("%s at %s on ports %llu to %llu; the keeper is on port %llu, and any node can take it "
+           "over\n"
            "%s; files and logs in %s\n",
            cli_show_count(nodes, o->nodes, "node"), o->code, first, last, last + 1,
            cli_layout_is_on_disk(cli) ? "data on disk" : "data in memory only", place->dir);
@@ -457,6 +474,9 @@ static int run_down(struct cli *cli)
                         "some servers have not ended: 'sherd cluster list' shows which, 'sherd "
                         "cluster kill N' ends one%s",
                         may_kill ? "" : ", which then has lost what it kept");
+    if (!cli_members_stop(local.place.dir)) /* last, so that the keeper can release its lease */
+        return cli_fail(cli, CLI_ENVIRONMENT,
+                        "etcd does not end; 'sherd cluster list' shows its processes");
     if (!kept) cli_layout_remove(&local.place, count);
     if (!kept && is_kept(&local.place, count))
         return cli_fail(cli, CLI_ENVIRONMENT, "what nodes kept in %s cannot be removed",
@@ -511,13 +531,25 @@ static int kill_node(const struct cli *cli, const struct local *local, uint16_t 
     return cli_fail(cli, CLI_ENVIRONMENT, "node %u does not end", node);
 }
 
+static int kill_member(const struct cli *cli)
+{
+    struct local local;
+    int code = open_local(cli, &local);
+
+    if (code != 0) return code;
+    sherd_conf_fini(&local.conf);
+    return cli_members_kill(cli, local.place.dir, cli->words[0]);
+}
+
 static int run_kill(struct cli *cli)
 {
     struct local local;
     uint16_t node = 0;
-    int code = open_node(cli, &local, &node);
     pid_t pid;
+    int code;
 
+    if (strncasecmp(cli->words[0], "etcd", strlen("etcd")) == 0) return kill_member(cli);
+    code = open_node(cli, &local, &node);
     if (code != 0) return code;
     pid = cli_probe_pid(local.place.dir, node);
     if (pid == 0)
@@ -539,6 +571,7 @@ static int start_stopped(struct cli *cli)
 
     if (code != 0) return code;
     code = check_start_all(cli, &local);
+    if (code == 0) code = cli_members_start(cli, local.place.dir, &is_interrupted);
     for (unsigned i = 0; i < local.conf.node_count && code == 0; i++) {
         if (cli_probe_pid(local.place.dir, i) != 0) continue;
         code = spawn_node(cli, &local.place, i, false);
@@ -611,9 +644,10 @@ const struct cli_command cli_cluster_up = {
         "options, starts them again with all they had. With --store memory, 'down' loses it all.\n"
         "--sync 100ms is faster, and what is not stopped in order counts as lost. Files and logs\n"
         "are in $XDG_STATE_HOME/sherd/NAME (without it: ~/.local/state/sherd/NAME), or --dir.\n"
-        "Node 0 carries the keeper, on the port after the last node's; when node 0 is killed,\n"
-        "epochs do not move until it is back. --gateway serves Redis, memcached and HTTP\n"
-        "clients on the three ports after the keeper's. With --secure, connections are encrypted,\n"
+        "The keeper listens on the port after the last node's. When its server dies, another\n"
+        "takes over. Its state is in a folder that all servers share, or with --etcd in three\n"
+        "etcd members, on the six ports after all others. --gateway serves Redis, memcached and\n"
+        "HTTP clients on the three ports after the keeper's. With --secure, all is encrypted,\n"
         "and commands that name the cluster act as its administrator, unless they have a\n"
         "--credential. --metrics gives each server, and then the gateway, a port for Prometheus,\n"
         "after the gateway's three.\n\n"
@@ -621,6 +655,7 @@ const struct cli_command cli_cluster_up = {
         "  sherd cluster up --gateway\n"
         "  sherd cluster up --gateway --metrics\n"
         "  sherd cluster up --secure\n"
+        "  sherd cluster up --etcd\n"
         "  sherd cluster up --store memory\n"
         "  sherd cluster up --nodes 11 --code 8+3 --dir /tmp/eleven --base-port 7600\n",
     .options = SHAPE | CLI_TAKES(GATEWAY),
@@ -646,8 +681,11 @@ const struct cli_command cli_cluster_kill = {
     .name = "cluster kill",
     .arguments = "NODE",
     .summary = "kills a server (SIGKILL), to see what happens",
-    .help = "What it had on disk stays there.\n\n"
-            "  sherd cluster kill 2\n",
+    .help =
+        "What it had on disk stays there. In a cluster with --etcd, NODE may also be a member;\n"
+        "'sherd cluster start' starts that again.\n\n"
+        "  sherd cluster kill 2\n"
+        "  sherd cluster kill etcd-1\n",
     .words_min = 1,
     .words_max = 1,
     .takes_no_ns = true,

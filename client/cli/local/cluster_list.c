@@ -6,6 +6,7 @@
 #include "client/cli/local/gateway.h"
 #include "client/cli/local/layout.h"
 #include "client/cli/local/local.h"
+#include "client/cli/local/members.h"
 #include "client/cli/local/registry.h"
 
 static json_t *json_of_node(const char *dir, const struct sherd_conf *conf, unsigned node)
@@ -25,8 +26,8 @@ static json_t *json_of_local(const char *dir, const struct sherd_conf *conf, jso
     for (unsigned i = 0; i < conf->node_count; i++)
         json_array_append_new(nodes, json_of_node(dir, conf, i));
     snprintf(code, sizeof(code), "%u+%u", conf->k, conf->m);
-    return json_pack("{s:o, s:s, s:o, s:o*}", "dir", cli_json_text(dir), "code", code, "nodes",
-                     nodes, "gateway", gateway);
+    return json_pack("{s:o, s:s, s:o, s:o*, s:o*}", "dir", cli_json_text(dir), "code", code,
+                     "nodes", nodes, "gateway", gateway, "etcd", cli_members_describe(dir));
 }
 
 static void print_local(const json_t *cluster)
@@ -45,6 +46,7 @@ static void print_local(const json_t *cluster)
             printf(" pid %d", (int)json_integer_value(json_object_get(node, "pid")));
         putchar('\n');
     }
+    cli_members_print(json_object_get(cluster, "etcd"));
     cli_gateway_print_line(json_object_get(cluster, "gateway"));
 }
 

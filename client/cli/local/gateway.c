@@ -1,14 +1,12 @@
 #include "client/cli/local/gateway.h"
 
-#include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "client/cli/local/keys.h"
 #include "client/cli/local/layout.h"
 #include "client/cli/local/local.h"
 
-enum { START_MS_MAX = 30000, PAUSE_MS = 10, DRAIN_MS = 15000, KILL_MS = 5000, ADDRESS_SIZE = 32 };
+enum { DRAIN_MS = 15000, KILL_MS = 5000, ADDRESS_SIZE = 32 };
 
 enum protocol { REDIS, MEMCACHED, HTTP }; /* in the order of their ports */
 
@@ -61,46 +59,17 @@ static int spawn(const struct cli *cli, const struct cli_place *place, struct ad
 }
 
 /* When it is ready, the gateway prints the protocol and the address of each listener. */
-static bool has_announced(const char *log, off_t from, const struct addresses *at)
-{
-    char line[CLI_LOG_LINE_SIZE], last[ADDRESS_SIZE + 8];
-    FILE *file = fopen(log, "re");
-    bool is_found = false;
-
-    if (file == NULL) return false;
-    snprintf(last, sizeof(last), "http %s\n", at->of[HTTP]);
-    if (fseeko(file, from, SEEK_SET) == 0)
-        while (!is_found && fgets(line, sizeof(line), file) != NULL)
-            is_found = strcmp(line, last) == 0;
-    (void)fclose(file);
-    return is_found;
-}
-
 static int spawn_and_wait(const struct cli *cli, const struct cli_place *place,
                           struct addresses *at, const volatile sig_atomic_t *is_interrupted)
 {
-    uint64_t limit_ms = cli->options.timeout_ms > 0 ? cli->options.timeout_ms : START_MS_MAX;
-    uint64_t deadline_ms = cli_now_ms() + limit_ms;
-    char log[CLI_PATH_SIZE];
-    struct stat status;
+    char last[ADDRESS_SIZE + 8];
 
-    cli_place_file(place->dir, CLI_GATEWAY_PROCESS, "log", log);
+    snprintf(last, sizeof(last), "http %s\n", at->of[HTTP]);
 
-    off_t old_size = stat(log, &status) == 0 ? status.st_size : 0;
+    struct cli_local_greeting greeting = cli_local_expect(place->dir, CLI_GATEWAY_PROCESS, last);
     int code = spawn(cli, place, at);
 
-    while (code == 0 && !has_announced(log, old_size, at)) {
-        if (*is_interrupted)
-            code = cli_fail(cli, CLI_ENVIRONMENT, "interrupted");
-        else if (cli_probe_pid(place->dir, CLI_GATEWAY_PROCESS) == 0)
-            code = cli_local_report_end(cli, place->dir, CLI_GATEWAY_PROCESS);
-        else if (cli_now_ms() > deadline_ms)
-            code = cli_fail(cli, CLI_ENVIRONMENT, "the gateway is not ready after %.1f s; see %s",
-                            (double)limit_ms / 1000, log);
-        else
-            cli_sleep_ms(PAUSE_MS);
-    }
-    return code;
+    return code != 0 ? code : cli_local_await(cli, &greeting, is_interrupted);
 }
 
 int cli_gateway_start(const struct cli *cli, const struct cli_place *place,

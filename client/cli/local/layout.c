@@ -13,7 +13,9 @@
 #include "client/cli/local/gateway.h"
 #include "client/cli/local/keys.h"
 #include "client/cli/local/local.h"
+#include "client/cli/local/members.h"
 #include "client/cli/local/registry.h"
+#include "client/cli/local/text_file.h"
 
 static const char first_line[] = "# Written by 'sherd cluster up'; for servers and clients.\n";
 
@@ -164,7 +166,7 @@ static void print_node(FILE *file, const struct cli_options *o, const char *dir,
     fprintf(file, "include(\"cluster.conf\")\nself = %u\n", node);
     if (o->secure) fprintf(file, "credential = \"node-%u.key\"\n", node);
     fprintf(file, "state_dir = \"%s/node-%u.state\"\n", dir, node);
-    if (node == 0) fprintf(file, "keeper_dir = \"%s/keeper\"\n", dir);
+    if (!o->etcd && node == 0) fprintf(file, "keeper_dir = \"%s/keeper\"\n", dir);
     if (o->metrics) fprintf(file, "metrics_port = %u\n", metrics_port(o, node));
     fprintf(file, "max_memory = \"%llu\"\n", (unsigned long long)o->max_memory_bytes);
     if (o->max_disk_bytes != 0)
@@ -255,6 +257,8 @@ int cli_layout_write(const struct cli *cli, const struct cli_place *place)
                         "the folder's name has a quote, a backslash or a '$', which configuration "
                         "files cannot hold: choose another --dir");
     rc = cli_local_make_folder(place->dir);
+    keeper_of(place, path);
+    if (rc == 0 && !cli->options.etcd && mkdir(path, 0700) != 0) rc = -errno;
     for (unsigned i = 0; i <= cli->options.nodes && rc == 0; i++)
         rc = write_file(&cli->options, place, i);
     if (rc == 0 && cli->options.secure) rc = write_keys(&cli->options, place->dir);
@@ -267,25 +271,42 @@ int cli_layout_write(const struct cli *cli, const struct cli_place *place)
         path_of(place, i, path);
         unlink(path);
     }
+    keeper_of(place, path);
+    rmdir(path);
     return cli_fail(cli, CLI_ENVIRONMENT, "cannot write in %s: %s; choose another --dir",
                     place->dir, strerror(-rc));
 }
 
-static bool has_text(const char *path, const char *text, size_t size)
+static bool is_about_keeper(const char *line)
 {
+    return strncmp(line, "keeper_dir", strlen("keeper_dir")) == 0 ||
+           strncmp(line, CLI_ETCD_INCLUDE, strlen(CLI_ETCD_INCLUDE)) == 0;
+}
+
+static const char *skip_keeper(const char *text)
+{
+    return is_about_keeper(text) ? strchr(text, '\n') + 1 : text;
+}
+
+static bool has_text(const char *path, const char *text)
+{
+    char line[CLI_TEXT_LINE_SIZE];
     FILE *file = fopen(path, "re");
     bool same = file != NULL;
 
-    for (size_t i = 0; i < size && same; i++)
-        same = getc(file) == (unsigned char)text[i];
-    same = same && getc(file) == EOF;
+    while (same && fgets(line, sizeof(line), file) != NULL) {
+        if (is_about_keeper(line)) continue;
+        text = skip_keeper(text);
+        same = strncmp(text, line, strlen(line)) == 0;
+        if (same) text += strlen(line);
+    }
     if (file != NULL) fclose(file);
-    return same;
+    return same && *text == '\0';
 }
 
 bool cli_layout_is_written(const struct cli *cli, const struct cli_place *place)
 {
-    bool same = true;
+    bool same = !cli->options.etcd || cli_members_exist(place->dir);
 
     for (unsigned i = 0; i <= cli->options.nodes && same; i++) {
         char path[CLI_PATH_SIZE], *text = NULL;
@@ -294,7 +315,7 @@ bool cli_layout_is_written(const struct cli *cli, const struct cli_place *place)
         if (file == NULL) return false;
         print_file(file, &cli->options, place, i);
         path_of(place, i, path);
-        same = fclose(file) == 0 && has_text(path, text, size);
+        same = fclose(file) == 0 && has_text(path, text);
         free(text);
     }
     return same;
@@ -353,6 +374,40 @@ unsigned cli_layout_metrics_port(const struct cli_place *place, unsigned node)
     return port;
 }
 
+unsigned cli_layout_next_port(const struct cli_place *place, const struct sherd_conf *conf)
+{
+    unsigned last = cli_layout_metrics_port(place, CLI_GATEWAY_PROCESS);
+
+    return (last != 0 ? last : cli_probe_port(conf->keeper) + CLI_GATEWAY_PORTS) + 1;
+}
+
+bool cli_layout_is_candidate(const struct cli_place *place, unsigned node)
+{
+    struct sherd_conf conf;
+
+    if (!load_node(place, node, &conf)) return false;
+
+    bool is_candidate = conf.keeper_dir[0] != '\0' || conf.etcd.urls[0] != '\0';
+    sherd_conf_fini(&conf);
+    return is_candidate;
+}
+
+int cli_layout_share_keeper(const struct cli *cli, const struct cli_place *place, unsigned node)
+{
+    char path[CLI_PATH_SIZE], first[CLI_PATH_SIZE];
+    char value[CLI_TEXT_LINE_SIZE], line[CLI_TEXT_LINE_SIZE + 16];
+
+    cli_place_file(place->dir, node, "conf", path);
+    cli_place_file(place->dir, 0, "conf", first);
+    if (access(path, F_OK) != 0 || cli_text_file_has_line(path, "keeper_dir") ||
+        !cli_text_file_find_line(first, "keeper_dir", value))
+        return 0;
+    snprintf(line, sizeof(line), "keeper_dir%.*s\n", (int)strcspn(value, "\r\n"), value);
+
+    int rc = cli_text_file_append(path, line);
+    return rc == 0 ? 0 : cli_fail(cli, CLI_ENVIRONMENT, "cannot write %s: %s", path, strerror(-rc));
+}
+
 /* The parent is synced, or a power failure could take the folder away with the store in it. 0 or
  * negative errno. */
 static int make_durable_folder(const char *path, const char *parent)
@@ -389,7 +444,7 @@ bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node)
     cli_place_file(place->dir, node, "state", path);
     if (is_link(path)) return true;
     keeper_of(place, path);
-    if (node == 0 && is_link(path)) return true;
+    if (is_link(path)) return true;
     if (!load_node(place, node, &conf)) return false;
     is_here = lies_in(conf.state_dir, place->dir) &&
               (conf.keeper_dir[0] == '\0' || lies_in(conf.keeper_dir, place->dir));
@@ -402,6 +457,9 @@ void cli_layout_remove(const struct cli_place *place, unsigned node_count)
     static const char *const suffixes[] = {"conf", "pid", "state"};
     char path[CLI_PATH_SIZE];
 
+    cli_place_file(place->dir, 0, "conf", path);
+    if (cli_text_file_has_line(path, CLI_ETCD_INCLUDE) || cli_members_exist(place->dir))
+        cli_members_remove(place->dir);
     for (unsigned i = 0; i < node_count; i++)
         for (size_t j = 0; j < LEN(suffixes); j++) {
             cli_place_file(place->dir, i, suffixes[j], path);

@@ -4,6 +4,9 @@
 
 #include "client/cli/place.h"
 
+/* The line by which a node-N.conf uses etcd. */
+#define CLI_ETCD_INCLUDE "include(\"etcd.conf\")"
+
 /* Checks --code, which it parses, and --store. 0, or an exit code. */
 int cli_layout_check_storage(const struct cli *cli, unsigned *k, unsigned *m);
 
@@ -33,7 +36,18 @@ int cli_layout_make_state(const struct cli *cli, const struct cli_place *place, 
 /* The port on which a node or CLI_GATEWAY_PROCESS serves metrics, or 0 if it serves none. */
 unsigned cli_layout_metrics_port(const struct cli_place *place, unsigned node);
 
-/* Whether those files are there, as it would write them for these options. */
+/* The first port after those of the nodes, the keeper, the gateway and the metrics. */
+unsigned cli_layout_next_port(const struct cli_place *place, const struct sherd_conf *conf);
+
+/* Earlier releases gave the keeper's folder to node 0 only. This adds it to the file of a node that
+ * says nothing about the keeper. 0, or an exit code. */
+int cli_layout_share_keeper(const struct cli *cli, const struct cli_place *place, unsigned node);
+
+/* Whether the node has the keeper's folder or etcd, and so can become the keeper. */
+bool cli_layout_is_candidate(const struct cli_place *place, unsigned node);
+
+/* Whether those files are there, as it would write them for these options. Where the keeper keeps
+ * its state is not compared, because that can have moved. */
 bool cli_layout_is_written(const struct cli *cli, const struct cli_place *place);
 
 /* Whether `cluster up` wrote its cluster.conf, edited since or not. 0, or an exit code. */

@@ -15,7 +15,8 @@
 
 extern char **environ;
 
-enum { LOCK_FD = 3, POLL_MS = 10, PLACES = 3, NAME_SIZE = 16 };
+enum { LOCK_FD = 3, POLL_MS = 10, PLACES = 3, NAME_SIZE = 16, START_MS_MAX = 30000 };
+enum { CLI_LOG_LINE_SIZE = 2048 }; /* longer than any that a server writes */
 
 static bool is_suspended(pid_t pid)
 {
@@ -41,7 +42,10 @@ const char *cli_local_state_of(pid_t pid)
 static const char *name_of(unsigned node, char out[NAME_SIZE])
 {
     if (node == CLI_GATEWAY_PROCESS) return "the gateway";
-    snprintf(out, NAME_SIZE, "node %u", node);
+    if (node >= CLI_MEMBER_PROCESS)
+        snprintf(out, NAME_SIZE, "etcd-%u", node - CLI_MEMBER_PROCESS);
+    else
+        snprintf(out, NAME_SIZE, "node %u", node);
     return out;
 }
 
@@ -51,14 +55,19 @@ struct program {
     const char *name;
     const char *variable;       /* of the environment, which may name another file */
     const char *places[PLACES]; /* relative to this program: beside it, and in the build tree */
+    const char *advice;         /* for when it cannot be started */
 };
 
 static const struct program server_program = {
-    "sherd-server", "SHERD_SERVER", {"", "../server/", "../../server/"}
+    "sherd-server", "SHERD_SERVER", {"", "../server/", "../../server/"},
+      ""
 };
 static const struct program gateway_program = {
-    "sherd-gateway", "SHERD_GATEWAY", {"", "../gateway/"}
+    "sherd-gateway", "SHERD_GATEWAY", {"", "../gateway/"},
+      ""
 };
+static const struct program etcd_program = {
+    "etcd", "SHERD_ETCD", {NULL}, "install etcd 3.4 or later (Debian: etcd-server), or "};
 
 /* Returns the program's bare name, which is looked up in PATH, if it is found nowhere else. */
 static const char *find_program(const struct program *program, char out[CLI_PATH_SIZE])
@@ -99,7 +108,8 @@ static int lock_pid_file(const char *dir, unsigned node)
 }
 
 /* In a session of its own, with nothing of ours open but the lock and the log. */
-static int spawn_server(const char *server, char **argv, int lock_fd, int log_fd, pid_t *pid)
+static int spawn_server(const char *server, char **argv, const char *working_dir, int lock_fd,
+                        int log_fd, pid_t *pid)
 {
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attributes;
@@ -119,6 +129,7 @@ static int spawn_server(const char *server, char **argv, int lock_fd, int log_fd
     posix_spawn_file_actions_adddup2(&files, log_fd, STDERR_FILENO);
     posix_spawn_file_actions_adddup2(&files, lock_fd, LOCK_FD);
     posix_spawn_file_actions_addclosefrom_np(&files, LOCK_FD + 1);
+    if (working_dir != NULL) posix_spawn_file_actions_addchdir_np(&files, working_dir);
     rc = posix_spawnp(pid, server, &files, &attributes, argv, environ);
     posix_spawn_file_actions_destroy(&files);
     posix_spawnattr_destroy(&attributes);
@@ -135,7 +146,8 @@ static int spawn_locked(const char *dir, unsigned node, char **argv, int lock_fd
     cli_place_file(dir, node, "log", log_path);
     log_fd = open(log_path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
     if (log_fd < 0) return -errno;
-    rc = spawn_server(server, argv, lock_fd, log_fd, &pid);
+    /* A member's file has relative paths, so that a copy of the folder uses its own data. */
+    rc = spawn_server(server, argv, node >= CLI_MEMBER_PROCESS ? dir : NULL, lock_fd, log_fd, &pid);
     close(log_fd);
     if (rc != 0) return rc;
     size = snprintf(text, sizeof(text), "%ld\n", (long)pid);
@@ -163,18 +175,20 @@ static int spawn(const struct cli *cli, const char *dir, unsigned node,
     rc = spawn_locked(dir, node, argv, fd, file);
     close(fd);
     if (rc == 0) return 0;
-    return cli_fail(cli, CLI_ENVIRONMENT, "cannot start %s: %s; %s names another", file,
-                    strerror(-rc), program->variable);
+    return cli_fail(cli, CLI_ENVIRONMENT, "cannot start %s: %s; %s%s names another", file,
+                    strerror(-rc), program->advice, program->variable);
 }
 
-int cli_local_spawn(const struct cli *cli, const char *dir, unsigned node, bool init)
+int cli_local_spawn(const struct cli *cli, const char *dir, unsigned node,
+                    enum cli_without_map without_map)
 {
     char conf_path[CLI_PATH_SIZE];
     char name[] = "sherd-server", config[] = "--config", init_word[] = "--init";
     char lost[] = "--store-lost"; /* there is one place for it: if it is not there, it is gone */
     char keeper_lost[] = "--keeper-lost"; /* likewise */
-    char *for_keeper = init ? init_word : keeper_lost;
-    char *argv[] = {name, config, conf_path, lost, node == 0 ? for_keeper : NULL, NULL};
+    char *for_keeper[] = {
+        [CLI_WAIT_FOR_MAP] = NULL, [CLI_MAKE_MAP] = init_word, [CLI_RECOVER_MAP] = keeper_lost};
+    char *argv[] = {name, config, conf_path, lost, for_keeper[without_map], NULL};
 
     cli_place_file(dir, node, "conf", conf_path);
     return spawn(cli, dir, node, &server_program, argv);
@@ -183,6 +197,60 @@ int cli_local_spawn(const struct cli *cli, const char *dir, unsigned node, bool 
 int cli_local_spawn_gateway(const struct cli *cli, const char *dir, char **argv)
 {
     return spawn(cli, dir, CLI_GATEWAY_PROCESS, &gateway_program, argv);
+}
+
+int cli_local_spawn_member(const struct cli *cli, const char *dir, unsigned member)
+{
+    char name[] = "etcd", config[] = "--config-file", path[CLI_PATH_SIZE];
+    char *argv[] = {name, config, path, NULL};
+
+    cli_place_file(dir, CLI_MEMBER_PROCESS + member, "yaml", path);
+    return spawn(cli, dir, CLI_MEMBER_PROCESS + member, &etcd_program, argv);
+}
+
+struct cli_local_greeting cli_local_expect(const char *dir, unsigned process, const char *text)
+{
+    char log[CLI_PATH_SIZE];
+    struct stat status;
+
+    cli_place_file(dir, process, "log", log);
+    return (struct cli_local_greeting){dir, text, process,
+                                       stat(log, &status) == 0 ? status.st_size : 0};
+}
+
+static bool has_greeted(const char *log, const struct cli_local_greeting *greeting)
+{
+    char line[CLI_LOG_LINE_SIZE];
+    FILE *file = fopen(log, "re");
+    bool is_found = false;
+
+    if (file == NULL) return false;
+    if (fseeko(file, greeting->from, SEEK_SET) == 0)
+        while (!is_found && fgets(line, sizeof(line), file) != NULL)
+            is_found = strstr(line, greeting->text) != NULL;
+    (void)fclose(file);
+    return is_found;
+}
+
+int cli_local_await(const struct cli *cli, const struct cli_local_greeting *greeting,
+                    const volatile sig_atomic_t *is_interrupted)
+{
+    uint64_t limit_ms = cli->options.timeout_ms > 0 ? cli->options.timeout_ms : START_MS_MAX;
+    uint64_t deadline_ms = cli_now_ms() + limit_ms;
+    char log[CLI_PATH_SIZE], name[NAME_SIZE];
+
+    cli_place_file(greeting->dir, greeting->process, "log", log);
+    while (!has_greeted(log, greeting)) {
+        if (is_interrupted != NULL && *is_interrupted)
+            return cli_fail(cli, CLI_ENVIRONMENT, "interrupted");
+        if (cli_probe_pid(greeting->dir, greeting->process) == 0)
+            return cli_local_report_end(cli, greeting->dir, greeting->process);
+        if (cli_now_ms() > deadline_ms)
+            return cli_fail(cli, CLI_ENVIRONMENT, "%s is not ready after %.1f s; see %s",
+                            name_of(greeting->process, name), (double)limit_ms / 1000, log);
+        cli_sleep_ms(POLL_MS);
+    }
+    return 0;
 }
 
 /* ---- Stopping ---- */

@@ -6,6 +6,7 @@
 #ifndef SHERD_CLIENT_CLI_LOCAL_LOCAL_H
 #define SHERD_CLIENT_CLI_LOCAL_LOCAL_H
 
+#include <signal.h>
 #include <sys/types.h>
 
 #include "client/cli/place.h"
@@ -14,12 +15,34 @@
 /* "stopped" for pid 0, "suspended" after SIGSTOP, and otherwise "running". */
 const char *cli_local_state_of(pid_t pid);
 
+/* What a server does if the keeper's folder or etcd has no map. */
+enum cli_without_map { CLI_WAIT_FOR_MAP, CLI_MAKE_MAP, CLI_RECOVER_MAP };
+
 /* Starts sherd-server for DIR/node-N.conf, with a lock on DIR/node-N.pid and its output at the end
  * of DIR/node-N.log; does not wait for it. 0, or an exit code. */
-int cli_local_spawn(const struct cli *cli, const char *dir, unsigned node, bool init);
+int cli_local_spawn(const struct cli *cli, const char *dir, unsigned node,
+                    enum cli_without_map without_map);
 
 /* Starts sherd-gateway likewise, as the process CLI_GATEWAY_PROCESS. */
 int cli_local_spawn_gateway(const struct cli *cli, const char *dir, char **argv);
+
+/* Starts an etcd member likewise, as the process CLI_MEMBER_PROCESS + member. */
+int cli_local_spawn_member(const struct cli *cli, const char *dir, unsigned member);
+
+/* The text that a process logs when it is ready. The strings are borrowed. */
+struct cli_local_greeting {
+    const char *dir, *text;
+    unsigned process;
+    off_t from; /* where its log ended before the start */
+};
+
+/* Call this before the process is started. */
+struct cli_local_greeting cli_local_expect(const char *dir, unsigned process, const char *text);
+
+/* Waits for the greeting, for --timeout at most. `is_interrupted` may be NULL. 0, or an exit code.
+ */
+int cli_local_await(const struct cli *cli, const struct cli_local_greeting *greeting,
+                    const volatile sig_atomic_t *is_interrupted);
 
 /* Sends a signal if the node's server is running. */
 void cli_local_signal(const char *dir, unsigned node, int number);
@@ -29,8 +52,6 @@ bool cli_local_wait_gone(const char *dir, unsigned count, unsigned timeout_ms);
 
 /* The same for one node. */
 bool cli_local_wait_one_gone(const char *dir, unsigned node, unsigned timeout_ms);
-
-enum { CLI_LOG_LINE_SIZE = 2048 }; /* longer than any that a server writes */
 
 /* Reports that a process ended right after its start, with the last line of its log. Returns the
  * exit code. */
