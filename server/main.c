@@ -13,10 +13,11 @@
 #include "client/base/log.h"
 #include "client/base/standard.h"
 #include "client/daemon/notify.h"
+#include "coord/membership/map_codec.h"
 #include "coord/membership/newcomer.h"
 #include "server/accept.h"
 #include "server/access/zap.h"
-#include "server/keeper/keeper.h"
+#include "server/keeper/candidate.h"
 #include "server/monitor/monitor.h"
 #include "server/node/state_dir.h"
 #include "server/options.h"
@@ -24,6 +25,7 @@
 #include "server/recovery/user_exchange.h"
 #include "server/security.h"
 #include "server/service/service.h"
+#include "server/settings/reload.h"
 #include "server/starting.h"
 
 /* Three to each node, of the background and of the keeper's auditor; and some being closed. */
@@ -32,6 +34,7 @@ enum { SOCKETS_MAX = 8 * SHERD_NODES_MAX };
 static atomic_bool stop; /* lock-free: a signal handler may set it */
 
 static struct sherd_monitor *monitor; /* NULL without metrics_port */
+static struct sherd_candidate *candidate;
 
 static void on_signal(int signal_number)
 {
@@ -45,7 +48,7 @@ static void catch_signals(void)
 
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGINT, &action, NULL);
-    signal(SIGHUP, SIG_IGN); /* a closed terminal, or a "reload": neither is to cost its memory */
+    signal(SIGHUP, SIG_IGN); /* until server/settings/reload.h catches it */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is a fault of the store like others */
 }
@@ -56,7 +59,8 @@ static int open_service(const struct sherd_conf *conf, struct sherd_access *acce
 {
     struct sherd_starting starting;
     uint64_t incarnation;
-    int rc = sherd_starting_begin(&starting, conf, sherd_access_keys(access), zmq_context);
+    int rc = sherd_starting_begin(&starting, conf, sherd_access_keys(access), &signals->keeper,
+                                  zmq_context);
 
     if (rc < 0) return rc;
     arc4random_buf(&incarnation, sizeof(incarnation));
@@ -77,19 +81,17 @@ static void announce(const struct sherd_conf *conf)
 }
 
 /* Runs the node's threads until a signal; 0 or negative errno. */
-static int run_threads(const struct sherd_conf *conf, struct sherd_access *access, bool init,
-                       bool is_replaced, void *zmq_context)
+static int run_threads(const struct sherd_conf *conf, struct sherd_access *access, bool is_replaced,
+                       void *zmq_context)
 {
     struct sherd_progress progress = {0};
     struct sherd_signals signals = {.takes_new_incarnation = is_replaced};
     struct sherd_service_life life;
     struct sherd_service *service = NULL;
     struct sherd_background *background = NULL;
-    struct sherd_keeper *keeper = NULL;
-    int rc = open_service(conf, access, zmq_context, &progress, &signals, &service);
+    int rc = sherd_candidate_start(candidate, zmq_context, &progress, &signals);
 
-    if (rc == 0 && conf->keeper_dir[0])
-        rc = sherd_keeper_start(conf, access, init, zmq_context, &signals.sightings, &keeper);
+    if (rc == 0) rc = open_service(conf, access, zmq_context, &progress, &signals, &service);
     if (rc == 0) {
         sherd_service_life(service, &life);
         rc = sherd_background_start(conf, access, zmq_context, &life, &progress, &signals,
@@ -97,21 +99,21 @@ static int run_threads(const struct sherd_conf *conf, struct sherd_access *acces
         if (rc < 0) log_error("background: %s", zmq_strerror(-rc));
     }
     if (rc == 0) {
-        sherd_monitor_attach(monitor, &progress, &signals, sherd_keeper_bulletin(keeper));
+        sherd_candidate_stand(candidate, life.map.size ? sherd_map_peek_cluster(life.map) : 0);
+        sherd_monitor_attach(monitor, &progress, &signals, sherd_candidate_bulletin(candidate));
         announce(conf);
         rc = sherd_service_run(service, &stop);
         if (rc != -EREMCHG) sherd_notify_stopping();
         sherd_monitor_detach(monitor);
     }
+    sherd_candidate_stop(candidate);
     sherd_background_stop(background);
-    sherd_keeper_stop(keeper);
     sherd_service_close(service);
     return rc;
 }
 
 /* The context ends with the threads, so that the endpoints are free for another run. */
-static int run(const struct sherd_conf *conf, struct sherd_access *access, bool init,
-               bool is_replaced)
+static int run(const struct sherd_conf *conf, struct sherd_access *access, bool is_replaced)
 {
     struct sherd_zap *zap = NULL;
     void *zmq_context;
@@ -124,11 +126,13 @@ static int run(const struct sherd_conf *conf, struct sherd_access *access, bool 
     }
     zmq_ctx_set(zmq_context, ZMQ_MAX_SOCKETS, SOCKETS_MAX);
     if (access->credential) rc = sherd_zap_start(zmq_context, access->users, &zap);
-    if (rc == 0) rc = run_threads(conf, access, init, is_replaced, zmq_context);
+    if (rc == 0) rc = run_threads(conf, access, is_replaced, zmq_context);
     zmq_ctx_term(zmq_context);
     sherd_zap_join(zap);
     return rc;
 }
+
+static bool fetch_users(void *context) { return sherd_candidate_fetch_users(context); }
 
 /* `credential` is NULL in a cluster without keys. Returns the exit code. */
 static int serve(const struct sherd_conf *conf, const struct sherd_credential *credential,
@@ -138,17 +142,18 @@ static int serve(const struct sherd_conf *conf, const struct sherd_credential *c
     int rc;
 
     access.credential = credential;
-    catch_signals();
     sherd_accept_init(conf, &access);
     rc = strcmp(conf->store, "lmdb") == 0 ? sherd_state_dir_check(conf, credential, init) : 0;
     if (rc == 0) rc = sherd_users_open(conf, credential, &access.users);
     if (rc < 0) return SHERD_EXIT_ENVIRONMENT;
     if (credential) sherd_notify_starting("waiting for the keeper or a node to send the users");
     rc = sherd_monitor_open(conf, SHERD_VERSION, &monitor);
-    if (rc == 0) rc = sherd_user_exchange_catch_up(conf, &access, &stop);
-    if (rc == 0 && !stop) rc = run(conf, &access, init, false);
+    if (rc == 0) rc = sherd_candidate_open(conf, &access, init, &candidate);
+    if (rc == 0) rc = sherd_user_exchange_catch_up(conf, &access, &stop, fetch_users, candidate);
+    if (rc == 0 && !stop) rc = run(conf, &access, false);
     while (rc == -EREMCHG)
-        rc = run(conf, &access, init, true);
+        rc = run(conf, &access, true);
+    sherd_candidate_close(candidate);
     sherd_monitor_close(monitor);
     sherd_users_close(access.users);
     if (rc == 0) log_info("stopped"); /* a failure has been logged, and is to stay in sight */
@@ -169,8 +174,13 @@ int main(int argc, char **argv)
     if (rc == -ENXIO || rc == -ENOMEM || rc == -EMFILE)
         sherd_daemon_fail(SHERD_EXIT_ENVIRONMENT, "%s", error);
     if (rc < 0) sherd_daemon_fail(SHERD_EXIT_USAGE, "%s", error);
-    if (!options.is_check_only)
-        rc = serve(&options.conf, credential.is_node ? &credential : NULL, options.init);
+    if (!options.is_check_only) {
+        catch_signals();
+        rc = sherd_reload_start(&options.arguments, &options.conf) < 0
+                 ? SHERD_EXIT_ENVIRONMENT
+                 : serve(&options.conf, credential.is_node ? &credential : NULL, options.init);
+        sherd_reload_stop();
+    }
     sherd_credential_fini(&credential);
     sherd_conf_fini(&options.conf);
     return rc;

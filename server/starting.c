@@ -35,7 +35,7 @@ static uint64_t worked_ns(const struct sherd_starting *s)
 }
 
 /* Nothing is queued for a keeper that is not there: it would hear it when it is true no more. */
-static void *connect_keeper(const struct sherd_starting *s)
+static void *connect_keeper(const struct sherd_starting *s, const char *endpoint)
 {
     const int on = 1, off = 0;
     void *socket = zmq_socket(s->zmq_context, ZMQ_DEALER);
@@ -43,8 +43,8 @@ static void *connect_keeper(const struct sherd_starting *s)
     if (!socket) return NULL;
     zmq_setsockopt(socket, ZMQ_IMMEDIATE, &on, sizeof(on));
     zmq_setsockopt(socket, ZMQ_LINGER, &off, sizeof(off));
-    sherd_tcp_set_options(socket, s->conf->keeper);
-    if (sherd_curve_set_client(socket, s->keys) == 0 && zmq_connect(socket, s->conf->keeper) == 0)
+    sherd_tcp_set_options(socket, endpoint);
+    if (sherd_curve_set_client(socket, s->keys) == 0 && zmq_connect(socket, endpoint) == 0)
         return socket;
     zmq_close(socket);
     return NULL;
@@ -66,14 +66,23 @@ static void *run(void *context)
 {
     struct sherd_starting *s = context;
     void *socket = NULL;
+    char connected[SHERD_ENDPOINT_BYTES_MAX] = "";
     uint64_t before_ns = 0;
 
     if (is_over_within(s, QUIET_MS)) return NULL;
     log_info("the store is still being opened: the larger it is, the longer that takes");
     do {
         uint64_t now_ns = worked_ns(s);
+        struct sherd_keeper_news news;
 
-        if (!socket) socket = connect_keeper(s);
+        sherd_keeper_post_get(s->post, &news);
+
+        const char *endpoint = news.endpoint[0] ? news.endpoint : s->conf->keeper;
+        if (endpoint[0] && (!socket || strcmp(endpoint, connected) != 0)) {
+            if (socket) zmq_close(socket);
+            socket = connect_keeper(s, endpoint);
+            memcpy(connected, endpoint, sizeof(connected));
+        }
         if (socket && now_ns != before_ns) tell(s, socket);
         if (now_ns != before_ns) sherd_notify_starting("opening the store");
         before_ns = now_ns;
@@ -83,11 +92,13 @@ static void *run(void *context)
 }
 
 int sherd_starting_begin(struct sherd_starting *s, const struct sherd_conf *conf,
-                         const struct sherd_keys *keys, void *zmq_context)
+                         const struct sherd_keys *keys, struct sherd_keeper_post *post,
+                         void *zmq_context)
 {
     int rc;
 
-    *s = (struct sherd_starting){.conf = conf, .keys = keys, .zmq_context = zmq_context};
+    *s = (struct sherd_starting){
+        .conf = conf, .keys = keys, .post = post, .zmq_context = zmq_context};
     arc4random_buf(&s->id, sizeof(s->id));
     s->over = eventfd(0, EFD_CLOEXEC);
     rc = s->over < 0 ? errno : pthread_getcpuclockid(pthread_self(), &s->work);

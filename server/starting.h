@@ -11,10 +11,12 @@
 
 #include "client/base/conf.h"
 #include "client/base/keys.h"
+#include "server/common/keeper_post.h"
 
 struct sherd_starting {
     const struct sherd_conf *conf;
     const struct sherd_keys *keys; /* NULL in a cluster without keys */
+    struct sherd_keeper_post *post;
     void *zmq_context;
     uint64_t id;
     clockid_t work; /* processor time of the thread that opens the store */
@@ -25,7 +27,8 @@ struct sherd_starting {
 /* By the thread that is about to open the store. 0, or negative errno, logged: then there is
  * nothing to end. */
 int sherd_starting_begin(struct sherd_starting *s, const struct sherd_conf *conf,
-                         const struct sherd_keys *keys, void *zmq_context);
+                         const struct sherd_keys *keys, struct sherd_keeper_post *post,
+                         void *zmq_context);
 void sherd_starting_end(struct sherd_starting *s);
 
 #endif

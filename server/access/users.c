@@ -29,7 +29,7 @@ struct file {
     bool has_failed;
 };
 
-enum { KEEPER_FILE, NODE_FILE, FILE_COUNT };
+enum { KEEPER_FILE, NODE_FILE, FILE_COUNT }; /* The keeper writes the first through its lease. */
 enum { NAME_KEY_BYTES = 8 }; /* of the cluster key, with which the name of a file ends */
 
 struct sherd_users {
@@ -103,7 +103,7 @@ static int load(struct sherd_users *users, struct file *file)
     return MIN(rc, 0);
 }
 
-static int save(struct file *file, const struct snapshot *snapshot)
+static int save_file(struct file *file, const struct snapshot *snapshot)
 {
     if (file->directory[0] == '\0' || file->digest == snapshot->digest) return 0;
     if (snapshot->roster.count == 0) return 0;
@@ -120,9 +120,16 @@ static int save(struct file *file, const struct snapshot *snapshot)
 void sherd_users_save(struct sherd_users *users)
 {
     pthread_mutex_lock(&users->change_lock);
-    for (size_t i = 0; i < FILE_COUNT; i++)
-        save(&users->files[i], &users->current);
+    save_file(&users->files[NODE_FILE], &users->current);
     pthread_mutex_unlock(&users->change_lock);
+}
+
+int sherd_users_export(struct sherd_users *users, sherd_users_save_fn *save, void *context)
+{
+    pthread_mutex_lock(&users->change_lock);
+    int rc = users->current.roster.count > 0 ? save(context, bytes_of(&users->current)) : 0;
+    pthread_mutex_unlock(&users->change_lock);
+    return rc;
 }
 
 /* Nodes may share a state_dir, so a node's file has its number in the name. The name ends with the
@@ -224,6 +231,11 @@ void sherd_users_close(struct sherd_users *users)
 }
 
 /* Reading */
+
+const char *sherd_users_record_name(const struct sherd_users *users)
+{
+    return users->files[KEEPER_FILE].name;
+}
 
 bool sherd_users_were_saved(const struct sherd_users *users) { return users->were_saved; }
 
@@ -341,7 +353,8 @@ static bool is_key_taken(const struct sherd_roster *roster, const struct sherd_u
     return false;
 }
 
-static enum sherd_reason store(struct sherd_users *users, struct sherd_user *user, uint64_t wall_ms)
+static enum sherd_reason store(struct sherd_users *users, struct sherd_user *user, uint64_t wall_ms,
+                               sherd_users_save_fn *save, void *context)
 {
     const struct sherd_user *known = sherd_roster_find(&users->current.roster, user->name);
     struct sherd_user changed = *user;
@@ -355,7 +368,7 @@ static enum sherd_reason store(struct sherd_users *users, struct sherd_user *use
 
     bool is_saved = sherd_roster_merge(&next.roster, bytes_of(&users->current)) >= 0 &&
                     sherd_roster_put(&next.roster, &changed) > 0 && encode(&next) == 0 &&
-                    save(&users->files[KEEPER_FILE], &next) == 0;
+                    (!save || save(context, bytes_of(&next)) == 0);
     if (is_saved) {
         publish(users, &next);
         *user = changed;
@@ -365,11 +378,11 @@ static enum sherd_reason store(struct sherd_users *users, struct sherd_user *use
 }
 
 enum sherd_reason sherd_users_store(struct sherd_users *users, struct sherd_user *user,
-                                    uint64_t wall_ms)
+                                    uint64_t wall_ms, sherd_users_save_fn *save, void *context)
 {
     if (sherd_user_fault(user)) return SHERD_REASON_MISSING;
     pthread_mutex_lock(&users->change_lock);
-    enum sherd_reason reason = store(users, user, wall_ms);
+    enum sherd_reason reason = store(users, user, wall_ms, save, context);
     pthread_mutex_unlock(&users->change_lock);
     return reason;
 }

@@ -1,8 +1,6 @@
 #include "server/common/map_query.h"
 
 #include <bsd/stdlib.h>
-#include <bsd/string.h>
-#include <stdlib.h>
 #include <zmq.h>
 
 #include "client/base/clock.h"
@@ -10,7 +8,6 @@
 #include "client/net/curve.h"
 #include "client/net/tcp.h"
 #include "coord/wire/wire.h"
-#include "server/common/keeper_file.h"
 
 enum { RECONNECT_MS = 20 };
 
@@ -23,21 +20,6 @@ struct query {
     zmq_pollitem_t items[SHERD_NODES_MAX + 1];
     int count;
 };
-
-static bool read_keeper_file(const struct query *q, const char *directory)
-{
-    struct sherd_keeper_file file = {.lock = -1};
-    uint8_t *bytes = NULL;
-    size_t size = 0;
-    uint64_t live = 0;
-    bool is_done;
-
-    strlcpy(file.directory, directory, sizeof(file.directory));
-    if (sherd_keeper_file_read(&file, &bytes, &size, &live) < 0) return false;
-    is_done = q->on_map(q->context, true, (struct sherd_bytes){bytes, size});
-    free(bytes);
-    return is_done;
-}
 
 /* The request waits in the socket until somebody listens at the endpoint. */
 static void *ask(struct query *q, const char *endpoint)
@@ -94,14 +76,14 @@ static void await_answers(struct query *q, uint32_t timeout_ms)
 }
 
 void sherd_map_query(const struct sherd_conf *conf, const struct sherd_credential *credential,
-                     uint32_t timeout_ms, sherd_map_query_fn *on_map, void *context)
+                     const char *keeper, uint32_t timeout_ms, sherd_map_query_fn *on_map,
+                     void *context)
 {
     struct query q = {
         .keys = credential ? &credential->keys : NULL, .on_map = on_map, .context = context};
 
-    if (conf->keeper_dir[0] && read_keeper_file(&q, conf->keeper_dir)) return;
     if (sherd_host_new_context(&q.zmq_context) < 0) return;
-    if (conf->keeper[0] && !conf->keeper_dir[0]) q.keeper = ask(&q, conf->keeper);
+    if (keeper[0]) q.keeper = ask(&q, keeper);
     for (size_t i = 0; i < conf->node_count; i++)
         if ((int)i != conf->self) ask(&q, conf->nodes[i].endpoint);
     await_answers(&q, timeout_ms);

@@ -14,10 +14,11 @@
  */
 typedef bool sherd_map_query_fn(void *context, bool is_of_keeper, struct sherd_bytes map);
 
-/* Calls `on_map` for each answer that arrives within `timeout_ms`. If this node carries the keeper,
- * the keeper's file answers for it. A keeper that has lost its file gives no answer. Neither does
- * anyone for whom no socket can be had. */
+/* Calls `on_map` for each answer that arrives within `timeout_ms`. `keeper` is its endpoint, or "".
+ * A keeper that has lost its state gives no answer. Neither does anyone for whom no socket can be
+ * had. */
 void sherd_map_query(const struct sherd_conf *conf, const struct sherd_credential *credential,
-                     uint32_t timeout_ms, sherd_map_query_fn *on_map, void *context);
+                     const char *keeper, uint32_t timeout_ms, sherd_map_query_fn *on_map,
+                     void *context);
 
 #endif

@@ -9,38 +9,18 @@
 #include "coord/base/assert.h"
 #include "coord/membership/map_codec.h"
 #include "coord/membership/takeover.h"
+#include "server/keeper/node_list.h"
+#include "server/keeper/stored_map.h"
 
 enum {
     ADOPTED_MS = 2000, /* the time that other nodes have to show a newer map than one node did */
     UNFIT_MS = 10000,  /* no map is asked for during this time after one that did not fit */
 };
 
-/* The first map: that of the file, that of a node, or none */
-
-/* Takes the nodes as they are configured now; what happened to them stays. Returns whether that
- * changes the map. */
-static bool configure_nodes(struct sherd_map *map, const struct sherd_conf *conf)
-{
-    bool changed = false;
-
-    for (uint16_t i = 0; i < conf->node_count; i++) {
-        struct sherd_node *node = &map->nodes[i];
-
-        if (i >= map->node_count) *node = (struct sherd_node){.id = i};
-        if (node->weight != conf->nodes[i].weight ||
-            strcmp(node->endpoint, conf->nodes[i].endpoint) != 0 ||
-            strcmp(node->zone, conf->nodes[i].zone) != 0)
-            changed = true;
-        node->weight = conf->nodes[i].weight;
-        memcpy(node->endpoint, conf->nodes[i].endpoint, sizeof(node->endpoint));
-        memcpy(node->zone, conf->nodes[i].zone, sizeof(node->zone));
-    }
-    map->node_count = (uint16_t)conf->node_count;
-    return changed;
-}
+/* The first map: the stored one, that of a node, or none */
 
 /* Starts the state machine anew, with membership.next as its map. Of `config`, only `init` and
- * `provisional` are used. */
+ * `provisional` are used, and `republish` has even an earlier list of nodes applied. */
 static void begin(struct sherd_keeper_authority *a, struct sherd_membership_config config)
 {
     struct sherd_map *map = a->membership.map, *next = a->membership.next;
@@ -50,27 +30,24 @@ static void begin(struct sherd_keeper_authority *a, struct sherd_membership_conf
     config.vacate_after_ms = a->conf->vacate_after_ms;
     config.move_after_ms = a->conf->move_after_ms;
     config.cache_after_ms = a->conf->cache_after_ms;
-    config.republish = configure_nodes(map, a->conf) && map->version != 0;
+    config.republish = sherd_node_list_apply(map, a->conf, config.republish) && map->version != 0;
     while (config.cluster == 0)
         arc4random_buf(&config.cluster, sizeof(config.cluster));
     sherd_membership_init(&a->membership, &config, map, next);
     sherd_membership_recall_endpoints(&a->membership, next);
 }
 
-static bool fits(const struct sherd_conf *conf, const struct sherd_map *map, const char *whose)
+/* The stored map may have more nodes than the file, but a takeover must hear them all. */
+static bool fits(const struct sherd_conf *conf, const struct sherd_map *map)
 {
-    const struct sherd_namespace *ns = &map->namespaces.list[0];
+    char problem[SHERD_KEEPER_PROBLEM_SIZE];
 
-    if (ns->k != conf->k || ns->m != conf->m)
-        log_error("keeper: the map of %s is of a cluster with code %u+%u, configured is %u+%u",
-                  whose, ns->k, ns->m, conf->k, conf->m);
-    else if (ns->partitions != conf->partitions)
-        log_error("keeper: the map of %s has %u partitions, configured are %u", whose,
-                  ns->partitions, conf->partitions);
+    if (sherd_stored_map_check_fit(conf, map, "a node", problem) < 0)
+        log_error("keeper: %s", problem);
     else if (map->node_count > conf->node_count)
-        log_error(
-            "keeper: the map of %s has %u nodes, configured are %zu: nodes cannot be taken out yet",
-            whose, map->node_count, conf->node_count);
+        log_error("keeper: the map of a node has %u nodes, configured are %zu: nodes cannot be "
+                  "taken out yet",
+                  map->node_count, conf->node_count);
     else
         return true;
     return false;
@@ -102,7 +79,7 @@ int sherd_keeper_authority_adopt(struct sherd_keeper_authority *a, struct sherd_
 
     if (sherd_map_decode(encoded, map) < 0 || !sherd_takeover_is_sound(map)) return -EBADMSG;
     if (!sherd_keeper_authority_wants(a, map->cluster, map->version)) return 0;
-    if (!fits(a->conf, map, "a node")) {
+    if (!fits(a->conf, map)) {
         a->unfit_ms = a->now_ms + UNFIT_MS;
         /* To go on from an older one would give up whoever holds this. */
         a->hold_ms = a->unfit_ms + ADOPTED_MS;
@@ -122,49 +99,6 @@ int sherd_keeper_authority_adopt(struct sherd_keeper_authority *a, struct sherd_
     return 0;
 }
 
-static void log_failure(const char *directory, int rc)
-{
-    if (rc == -EBUSY)
-        log_error("keeper: another process uses %s", directory);
-    else if (rc == -ENOENT)
-        log_error("keeper: no map in %s; for a new cluster start once with --init; one that exists "
-                  "needs the folder that it had, or if that is gone for good, --keeper-lost",
-                  directory);
-    else if (rc == -EPROTONOSUPPORT)
-        log_error("keeper: %s/map is left untouched: it has a format that this version does not "
-                  "read; start the version that wrote it",
-                  directory);
-    else if (rc == -EBADMSG)
-        log_error("keeper: %s/map is damaged, and nothing is made anew over it: move it away, and "
-                  "start once with --keeper-lost",
-                  directory);
-    else
-        log_error("keeper: %s/map: %s", directory, strerror(-rc));
-}
-
-/* With a->bytes, which were read from the file. */
-static int begin_with_file(struct sherd_keeper_authority *a)
-{
-    struct sherd_map *map = a->membership.next;
-
-    if (sherd_map_is_of_newer_format((struct sherd_bytes){a->bytes, a->size})) {
-        log_failure(a->file.directory, -EPROTONOSUPPORT);
-        return -EPROTONOSUPPORT;
-    }
-    if (sherd_map_decode((struct sherd_bytes){a->bytes, a->size}, map) < 0 ||
-        a->live > map->version) {
-        log_error(
-            "keeper: %s/map does not hold a map: move it away, and start once with --keeper-lost",
-            a->file.directory);
-        return -EBADMSG;
-    }
-    if (!fits(a->conf, map, a->file.directory)) return -EINVAL;
-    log_info("keeper: map %llu of cluster %016llx, %s", (unsigned long long)map->version,
-             (unsigned long long)map->cluster, a->live == map->version ? "live" : "sealing");
-    begin(a, (struct sherd_membership_config){0});
-    return 0;
-}
-
 static void begin_without(struct sherd_keeper_authority *a, bool init)
 {
     const struct sherd_conf *conf = a->conf;
@@ -172,48 +106,70 @@ static void begin_without(struct sherd_keeper_authority *a, bool init)
     if (init)
         log_info("keeper: the first map is made when all %zu nodes are heard", conf->node_count);
     else
-        log_info("keeper: no map in %s: it is taken over from the nodes", conf->keeper_dir);
+        log_info("keeper: no map in %s: it is taken over from the nodes",
+                 sherd_lease_place(a->office->lease));
     sherd_map_begin(a->membership.next, (uint8_t)conf->k, (uint8_t)conf->m,
                     (uint16_t)conf->partitions);
     begin(a, (struct sherd_membership_config){.init = init, .provisional = !init});
 }
 
-int sherd_keeper_authority_open(struct sherd_keeper_authority *a, const struct sherd_conf *conf,
-                                bool init, struct sherd_keeper_counters *counters)
+/* Reads the stored map into membership.next. */
+static int load(struct sherd_keeper_authority *a)
 {
-    bool may_lack = init || conf->is_keeper_lost;
-    int rc;
-
-    memset(a, 0, sizeof(*a));
-    a->conf = conf;
-    a->counters = counters;
-    a->file.lock = -1;
     /* With room for all namespaces that may come. */
     a->membership.map = calloc(1, sherd_map_size(SHERD_PARTITIONS));
     a->membership.next = calloc(1, sherd_map_size(SHERD_PARTITIONS));
-    if (!a->membership.map || !a->membership.next) {
-        log_error("keeper: no memory left");
-        return -ENOMEM;
+    if (!a->membership.map || !a->membership.next) return -ENOMEM;
+
+    int rc = sherd_office_read(a->office, SHERD_RECORD_MAP, &a->bytes, &a->size, &a->live);
+    if (rc < 0) return rc;
+
+    struct sherd_lease_value record = {
+        .bytes.data = a->bytes, .bytes.size = a->size, .live = a->live};
+    return sherd_stored_map_decode(record, a->membership.next);
+}
+
+int sherd_keeper_authority_open(struct sherd_keeper_authority *a, enum sherd_keeper_origin origin,
+                                char problem[SHERD_KEEPER_PROBLEM_SIZE])
+{
+    int rc = load(a);
+    const struct sherd_map *map = a->membership.next;
+
+    if (rc == -ENOENT && origin != SHERD_KEEPER_STORED) {
+        begin_without(a, origin == SHERD_KEEPER_INIT);
+        return 0;
     }
-    rc = sherd_keeper_file_open(&a->file, a->conf->keeper_dir, may_lack);
-    if (rc == 0) {
-        rc = sherd_keeper_file_read(&a->file, &a->bytes, &a->size, &a->live);
-        if (rc == 0 && init)
-            log_warn("keeper: has a map already, so take --init away: left on, it makes a new, "
-                     "empty cluster whenever the disks are not mounted");
-        if (rc == 0) return begin_with_file(a);
-        if (rc == -ENOENT && may_lack) {
-            begin_without(a, init);
-            return 0;
-        }
+    if (rc < 0) {
+        sherd_stored_map_explain(a->office->lease, rc, problem);
+        return rc;
     }
-    log_failure(a->conf->keeper_dir, rc);
-    return rc;
+    rc = sherd_stored_map_check_fit(a->conf, map, sherd_lease_place(a->office->lease), problem);
+    if (rc < 0) return rc;
+    log_info("keeper: map %llu of cluster %016llx, %s", (unsigned long long)map->version,
+             (unsigned long long)map->cluster, a->live == map->version ? "live" : "sealing");
+    begin(a, (struct sherd_membership_config){0});
+    return 0;
+}
+
+void sherd_keeper_authority_apply_nodes(struct sherd_keeper_authority *a)
+{
+    struct sherd_membership *m = &a->membership;
+    struct sherd_membership_config config = {
+        .init = m->config.init, .provisional = m->config.provisional, .republish = true};
+
+    if (!sherd_node_list_differs(m->map, a->conf)) return;
+    if (!a->bytes) {
+        begin_without(a, config.init);
+        return;
+    }
+
+    int rc = sherd_map_decode((struct sherd_bytes){a->bytes, a->size}, m->next);
+    SHERD_ASSERT(rc == 0); /* as it did before */
+    begin(a, config);
 }
 
 void sherd_keeper_authority_close(struct sherd_keeper_authority *a)
 {
-    sherd_keeper_file_close(&a->file);
     free(a->bytes);
     free(a->membership.map);
     free(a->membership.next);
@@ -275,18 +231,18 @@ static void log_vacated(const struct sherd_membership *m, uint16_t node)
 /* 0, or negative errno; nothing more is written before hold_ms then. */
 static int make_durable(struct sherd_keeper_authority *a, struct sherd_bytes encoded, uint64_t live)
 {
-    int rc = sherd_keeper_file_write(&a->file, encoded, live);
+    int rc =
+        sherd_office_swap(a->office, SHERD_RECORD_MAP, (struct sherd_lease_value){encoded, live});
 
     a->write_error = rc;
     if (rc == 0) return 0;
     a->counters->write_errors++;
     a->hold_ms = a->now_ms + SHERD_KEEPER_RETRY_MS;
-    log_error("keeper: %s/map cannot be written, so nothing changes: %s", a->file.directory,
-              strerror(-rc));
+    log_error("keeper: the map cannot be written, so nothing changes: %s", a->office->error);
     return rc;
 }
 
-/* Makes `next` the file's map, and the one that is sent. */
+/* Makes `next` the stored map, and the one that is sent. */
 static bool write_next(struct sherd_keeper_authority *a)
 {
     const struct sherd_map *next = a->membership.next;
@@ -333,8 +289,9 @@ static bool fence(struct sherd_keeper_authority *a)
     sherd_takeover_fence(next, sherd_map_hash(provisional));
     if (!write_next(a)) return false;
     begin(a, (struct sherd_membership_config){0});
-    log_info("keeper: has a file again, and goes on as soon as enough nodes have sealed map %llu",
-             (unsigned long long)a->membership.map->version);
+    log_info(
+        "keeper: has stored a map again, and goes on as soon as enough nodes have sealed map %llu",
+        (unsigned long long)a->membership.map->version);
     return true;
 }
 

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,23 +10,23 @@
 #include "client/base/log.h"
 #include "client/net/frame.h"
 #include "server/keeper/audit.h"
+#include "server/keeper/listener.h"
 #include "server/keeper/serve.h"
 #include "server/keeper/stats.h"
+#include "server/keeper/thread.h"
 
 enum {
     BUSY_TICK_MS = 10, /* while a map is sealed, or an audit runs */
     TICK_MS = 100,
+    SAVE_MS = 5000, /* between two records of the serials: etcd keeps every revision for a while */
 };
 
-enum { WAITING_MAX = 16 }; /* messages of a connection: heartbeats go on while a disk hangs */
-
-/* Where only large packets are lost, a map is stuck while heartbeats still come, each of which
- * queues another copy. And TCP would try again up to two minutes after the network is whole. */
-enum { STUCK_MAX_MS = 10000 };
-
 struct sherd_keeper {
-    struct sherd_access *access;
+    struct sherd_keeper_config config;
+    char endpoint[SHERD_ENDPOINT_BYTES_MAX];
     pthread_t thread;
+    bool is_running;
+    _Atomic uint64_t heard_most_ms;
     void *socket, *stop_in, *stop_out; /* ROUTER; PAIR in the thread, PAIR of who stops it */
     struct sherd_unread *unread;
 
@@ -39,7 +38,8 @@ struct sherd_keeper {
     struct sherd_keeper_refusals refusals;
     struct sherd_keeper_server server;
     struct sherd_auditor auditor;
-    struct sherd_bulletin stats;
+    struct sherd_user_record users;
+    uint64_t saved_ms; /* the serials */
     bool is_auditing, has_failed_audits;
 };
 
@@ -82,23 +82,44 @@ static bool wait_for_work(struct sherd_keeper *k)
     return !broken && !(items[1].revents & ZMQ_POLLIN);
 }
 
+static void note_majority(struct sherd_keeper *k)
+{
+    const struct sherd_membership *m = &k->authority.membership;
+    unsigned heard = 0;
+
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        heard += sherd_member_is_alive(&m->members[i], k->authority.now_ms);
+    if (2 * heard > m->map->node_count) k->heard_most_ms = k->authority.now_ms;
+}
+
+static void save_records(struct sherd_keeper *k)
+{
+    uint64_t now_ms = k->authority.now_ms;
+
+    sherd_user_record_turn(&k->users, now_ms);
+    if (!k->serials.is_unsaved || now_ms < k->saved_ms + SAVE_MS) return;
+    sherd_keeper_serials_save(&k->serials, k->config.office);
+    k->saved_ms = now_ms;
+}
+
 static void *run(void *context)
 {
     struct sherd_keeper *k = context;
 
-    while (wait_for_work(k)) {
+    while (wait_for_work(k) && sherd_office_is_held(k->config.office)) {
         int rc = sherd_keeper_serve(&k->server);
         if (rc < 0) {
-            log_error("keeper: its socket is broken, maps change no more: %s", zmq_strerror(-rc));
+            log_error("keeper: its socket is broken: %s", zmq_strerror(-rc));
+            sherd_office_give_up(k->config.office);
             break;
         }
         sherd_unread_close_stalled(k->unread);
+        note_majority(k);
+        save_records(k);
         decide(k);
         audit(k);
-        if (sherd_bulletin_is_wanted(&k->stats))
-            sherd_bulletin_post(&k->stats,
-                                sherd_keeper_stats(&k->authority, &k->refusals, &k->serials,
-                                                   &k->counters, k->access));
+        if (sherd_bulletin_is_wanted(k->config.stats))
+            sherd_bulletin_post(k->config.stats, sherd_keeper_stats(&k->server));
     }
     sherd_auditor_reset(&k->auditor);
     return NULL;
@@ -110,15 +131,11 @@ static int open_sockets(struct sherd_keeper *k, void *zmq_context)
 {
     char endpoint[64];
     uint64_t unique;
-    int rc = sherd_router_bind(zmq_context, k->authority.conf->keeper, k->access->credential,
-                               WAITING_MAX, STUCK_MAX_MS, &k->socket);
+    int rc = sherd_keeper_listen(&k->config, &k->socket, k->endpoint);
 
     if (rc < 0) return rc;
     k->unread = sherd_unread_new(0); /* the least limit */
-    if (!k->unread) {
-        log_error("keeper: no memory left");
-        return -ENOMEM;
-    }
+    if (!k->unread) return -ENOMEM;
     /* An address would not do: ZeroMQ gives a name back only some time after its socket is closed,
      * when another keeper may stand where this one stood. */
     arc4random_buf(&unique, sizeof(unique));
@@ -144,7 +161,9 @@ static void connect_modules(struct sherd_keeper *k, struct sherd_sightings *sigh
         .authority = &k->authority, .peers = &k->peers, .sightings = sightings};
     k->refusals.authority = &k->authority;
     k->server = (struct sherd_keeper_server){.socket = k->socket,
-                                             .guard.access = k->access,
+                                             .endpoint = k->endpoint,
+                                             .guard.access = k->config.access,
+                                             .users = &k->users,
                                              .authority = &k->authority,
                                              .peers = &k->peers,
                                              .claims = &k->claims,
@@ -161,51 +180,84 @@ static void keeper_free(struct sherd_keeper *k)
     sherd_unread_free(k->unread);
     if (k->stop_in) zmq_close(k->stop_in);
     if (k->stop_out) zmq_close(k->stop_out);
-    sherd_keeper_serials_close(&k->serials);
     sherd_keeper_authority_close(&k->authority);
-    free(sherd_bulletin_take(&k->stats));
     free(k);
 }
 
-/* Signals are for the main thread. */
 static int start_thread(struct sherd_keeper *k)
 {
-    sigset_t all, before;
-    int rc;
+    int rc = sherd_keeper_thread_start(&k->thread, run, k);
 
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    rc = pthread_create(&k->thread, NULL, run, k);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (rc != 0) log_error("keeper: no thread: %s", strerror(rc));
-    return -rc;
+    k->is_running = rc == 0;
+    return rc;
 }
 
-int sherd_keeper_start(const struct sherd_conf *conf, struct sherd_access *access, bool init,
-                       void *zmq_context, struct sherd_sightings *sightings,
-                       struct sherd_keeper **out)
+static void stop_thread(struct sherd_keeper *k)
 {
-    struct sherd_keeper *k = NULL;
-    int rc = 0;
+    zmq_msg_t empty;
 
-    if (conf->keeper[0] == '\0' || conf->keeper_dir[0] == '\0') {
-        log_error("keeper: `keeper` or `keeper_dir` is not configured");
-        return -EINVAL;
+    if (!k->is_running) return;
+    zmq_msg_init(&empty);
+    sherd_frame_send(&empty, k->stop_out, 0); /* not zmq_send, which a signal may interrupt */
+    pthread_join(k->thread, NULL);
+    sherd_frame_receive(&empty, k->stop_in);
+    zmq_msg_close(&empty);
+    k->is_running = false;
+}
+
+static int read_records(struct sherd_keeper *k, char problem[SHERD_KEEPER_PROBLEM_SIZE])
+{
+    struct sherd_office *office = k->config.office;
+    int rc = sherd_keeper_authority_open(&k->authority, k->config.origin, problem);
+
+    if (rc < 0) return rc;
+    sherd_keeper_serials_load(&k->serials, office);
+    rc = sherd_user_record_load(&k->users, k->config.access->users, office);
+    if (rc < 0) snprintf(problem, SHERD_KEEPER_PROBLEM_SIZE, "%s", office->error);
+    return rc;
+}
+
+static int go_public(struct sherd_keeper *k, char problem[SHERD_KEEPER_PROBLEM_SIZE])
+{
+    struct sherd_lease *lease = k->config.office->lease;
+    int rc = open_sockets(k, k->config.zmq_context);
+
+    if (rc < 0) {
+        snprintf(problem, SHERD_KEEPER_PROBLEM_SIZE, "the keeper cannot listen: %s",
+                 zmq_strerror(-rc));
+        return rc;
     }
-    k = calloc(1, sizeof(*k));
+    rc = sherd_lease_announce(lease, k->endpoint);
+    if (rc < 0) {
+        snprintf(problem, SHERD_KEEPER_PROBLEM_SIZE, "the keeper cannot announce itself: %.400s",
+                 sherd_lease_error(lease));
+        return rc;
+    }
+    connect_modules(k, k->config.sightings);
+    k->heard_most_ms = sherd_clock_now_us() / 1000;
+    rc = start_thread(k);
+    if (rc < 0) snprintf(problem, SHERD_KEEPER_PROBLEM_SIZE, "the keeper's thread cannot start");
+    return rc;
+}
+
+int sherd_keeper_start(const struct sherd_keeper_config *config, struct sherd_keeper **out,
+                       char problem[SHERD_KEEPER_PROBLEM_SIZE])
+{
+    struct sherd_keeper *k = calloc(1, sizeof(*k));
+
     if (!k) {
-        log_error("keeper: no memory left");
+        snprintf(problem, SHERD_KEEPER_PROBLEM_SIZE, "no memory left");
         return -ENOMEM;
     }
-    k->access = access;
-    k->auditor.zmq_context = zmq_context;
-    k->auditor.keys = sherd_access_keys(access);
-    k->serials.fd = -1;
-    rc = sherd_keeper_authority_open(&k->authority, conf, init, &k->counters);
-    if (rc == 0) sherd_keeper_serials_open(&k->serials, conf->keeper_dir);
-    if (rc == 0) rc = open_sockets(k, zmq_context);
-    if (rc == 0) connect_modules(k, sightings);
-    if (rc == 0) rc = start_thread(k);
+    k->config = *config;
+    k->auditor.zmq_context = config->zmq_context;
+    k->auditor.keys = sherd_access_keys(config->access);
+    k->authority.conf = config->conf;
+    k->authority.office = config->office;
+    k->authority.counters = &k->counters;
+
+    int rc = read_records(k, problem);
+    if (rc == 0) rc = go_public(k, problem);
     if (rc < 0) {
         keeper_free(k);
         return rc;
@@ -214,18 +266,22 @@ int sherd_keeper_start(const struct sherd_conf *conf, struct sherd_access *acces
     return 0;
 }
 
-struct sherd_bulletin *sherd_keeper_bulletin(struct sherd_keeper *k)
+const char *sherd_keeper_endpoint(const struct sherd_keeper *k) { return k->endpoint; }
+
+uint64_t sherd_keeper_heard_most_ms(const struct sherd_keeper *k) { return k->heard_most_ms; }
+
+void sherd_keeper_reconfigure(struct sherd_keeper *k, const struct sherd_conf *conf)
 {
-    return k ? &k->stats : NULL;
+    stop_thread(k);
+    k->authority.conf = k->config.conf = conf;
+    sherd_keeper_authority_apply_nodes(&k->authority);
+    if (start_thread(k) < 0) sherd_office_give_up(k->config.office);
 }
 
 void sherd_keeper_stop(struct sherd_keeper *k)
 {
-    zmq_msg_t empty;
-
     if (!k) return;
-    zmq_msg_init(&empty);
-    sherd_frame_send(&empty, k->stop_out, 0); /* not zmq_send, which a signal may interrupt */
-    pthread_join(k->thread, NULL);
+    stop_thread(k);
+    if (!k->config.office->is_lost) sherd_keeper_serials_save(&k->serials, k->config.office);
     keeper_free(k);
 }

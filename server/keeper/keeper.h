@@ -1,10 +1,10 @@
-/* keeper.h - the authority of the cluster map: a thread in the node that carries it (PROTOCOL 7).
+/* keeper.h - the authority of the cluster map: a thread in the server that holds the lease
+ * (PROTOCOL 7).
  *
  * It hears the nodes' heartbeats, lets coord/membership/membership.h decide, makes every new map
- * durable in keeper_dir/map, and only then pushes it (SEAL) to all who sent heartbeats; likewise
- * for LIVE. Who lacks the newest map, or does not know that it is live, is told again at every
- * heartbeat. The file is not node state: kill, wipe and start of the node do not touch it. While
- * the keeper is down, reads and writes go on under the current map. */
+ * durable under the lease, and only then pushes it (SEAL) to all who sent heartbeats; likewise for
+ * LIVE. Who lacks the newest map, or does not know that it is live, is told again at every
+ * heartbeat. While there is no keeper, reads and writes go on under the current map. */
 #ifndef SHERD_SERVER_KEEPER_KEEPER_H
 #define SHERD_SERVER_KEEPER_KEEPER_H
 
@@ -13,26 +13,42 @@
 #include "client/base/conf.h"
 #include "server/access/access.h"
 #include "server/common/bulletin.h"
+#include "server/common/keeper_post.h"
 #include "server/common/sightings.h"
+#include "server/keeper/authority.h"
+#include "server/keeper/office.h"
 
 struct sherd_keeper;
 
-/* Binds conf->keeper, reads keeper_dir, and starts the thread. `init`: if there is no map yet, make
- * the first one as soon as all configured nodes are heard. With conf->is_keeper_lost: if there
- * is none, take it over from the nodes (coord/membership/takeover.h). `conf` and `sightings` must
- * live as long as the keeper. Every failure is logged; *out is set only on success: -EINVAL   no
- * endpoint or directory configured, or the map is of another code, more partitions or more nodes
- * than configured -ENOENT   no map, and not told to make or take one -EBADMSG  the map's file is
- * damaged: never taken for a new cluster -EBUSY    another process uses the directory other     of
- * the file, the socket, memory */
-int sherd_keeper_start(const struct sherd_conf *conf, struct sherd_access *access, bool init,
-                       void *zmq_context, struct sherd_sightings *sightings,
-                       struct sherd_keeper **out);
+/* All of it must live as long as the keeper. */
+struct sherd_keeper_config {
+    const struct sherd_conf *conf;
+    const char *node_endpoint; /* on which this server listens */
+    enum sherd_keeper_origin origin;
+    struct sherd_office *office;
+    struct sherd_access *access;
+    void *zmq_context;
+    struct sherd_sightings *sightings;
+    struct sherd_bulletin *stats; /* for the monitor */
+};
 
-/* Where the keeper posts its statistics for the monitor. NULL if `k` is NULL. */
-struct sherd_bulletin *sherd_keeper_bulletin(struct sherd_keeper *k);
+/* Reads the records, listens, announces its endpoint and starts the thread, which ends by itself
+ * when the office is lost. Returns 0, or a negative errno with a sentence in `problem`:
+ * -ENOENT   there is no map, and `origin` does not allow that
+ * -EINVAL   the map has another code or other partitions than are configured
+ * -EBADMSG  the map is damaged, which is never taken for a new cluster */
+int sherd_keeper_start(const struct sherd_keeper_config *config, struct sherd_keeper **out,
+                       char problem[SHERD_KEEPER_PROBLEM_SIZE]);
 
-/* Stops the thread within 1 s and joins it. NULL is allowed. */
+const char *sherd_keeper_endpoint(const struct sherd_keeper *k);
+
+/* The monotonic time at which it last heard more than half of the nodes, or began. */
+uint64_t sherd_keeper_heard_most_ms(const struct sherd_keeper *k);
+
+/* Replaces the configuration, and applies its list of nodes even if that is an earlier one. */
+void sherd_keeper_reconfigure(struct sherd_keeper *k, const struct sherd_conf *conf);
+
+/* Stops the thread, joins it and closes the socket. NULL is allowed. */
 void sherd_keeper_stop(struct sherd_keeper *k);
 
 #endif

@@ -40,6 +40,7 @@ void sherd_keeper_peers_remember(struct sherd_keeper_peers *p, const struct sher
     peer->connection = sherd_router_connection(in);
     peer->map_version = r->map_version;
     peer->live = r->live;
+    peer->lease_term = r->lease_term;
 }
 
 /* Sends what the node lacks. `asks`: LIVE in any case; a node that knows it already reports at

@@ -13,7 +13,7 @@ struct sherd_keeper_peer {
     zmq_msg_t identity; /* of the connection; valid only if `known` */
     int connection;     /* its descriptor */
     bool known;
-    uint64_t map_version, live; /* as last reported */
+    uint64_t map_version, live, lease_term; /* as last reported */
 };
 
 /* Ready for use once the four pointers are set and the rest is zero. */

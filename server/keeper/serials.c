@@ -1,11 +1,7 @@
 #include "server/keeper/serials.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
+#include <stdlib.h>
 
 #include "client/base/log.h"
 #include "coord/base/bytes.h"
@@ -18,58 +14,58 @@ static uint64_t hash_of(const uint8_t entry[ENTRY_BYTES])
     return sherd_map_hash((struct sherd_bytes){entry, HASHED_BYTES});
 }
 
-static void warn_once(struct sherd_keeper_serials *s, int error)
+static void warn_once(struct sherd_keeper_serials *s, const struct sherd_office *office)
 {
     if (!s->has_warned)
-        log_warn("keeper: its file `serials`: %s; an old copy of a store may not be noticed",
-                 strerror(error));
+        log_warn("keeper: the store generations: %s; an old copy of a store may not be noticed",
+                 office->error);
     s->has_warned = true;
 }
 
-static void read_entry(struct sherd_keeper_serials *s, uint16_t node)
+static void decode(const uint8_t entry[ENTRY_BYTES], struct sherd_keeper_serial *out)
 {
-    uint8_t entry[ENTRY_BYTES];
-    struct sherd_bytes_reader in = sherd_bytes_read((struct sherd_bytes){entry, sizeof(entry)});
-    struct sherd_keeper_serial found = {.is_from_file = true};
-    ssize_t got = pread(s->fd, entry, sizeof(entry), (off_t)node * ENTRY_BYTES);
+    struct sherd_bytes_reader in = sherd_bytes_read((struct sherd_bytes){entry, ENTRY_BYTES});
+    struct sherd_keeper_serial found = {0};
 
-    if (got < 0) warn_once(s, errno);
-    if (got != ENTRY_BYTES) return;
     found.incarnation = sherd_bytes_take_u64(&in);
     found.serial = sherd_bytes_take_u64(&in);
-    if (sherd_bytes_take_u64(&in) == hash_of(entry)) s->of[node] = found;
+    if (sherd_bytes_take_u64(&in) == hash_of(entry)) *out = found;
 }
 
-static void write_entry(struct sherd_keeper_serials *s, uint16_t node)
+static void encode(const struct sherd_keeper_serial *known, uint8_t entry[ENTRY_BYTES])
 {
-    uint8_t entry[ENTRY_BYTES], *at = entry;
-    ssize_t written;
+    uint8_t *at = sherd_bytes_put_u64(entry, known->incarnation);
 
-    at = sherd_bytes_put_u64(at, s->of[node].incarnation);
-    at = sherd_bytes_put_u64(at, s->of[node].serial);
+    at = sherd_bytes_put_u64(at, known->serial);
     sherd_bytes_put_u64(at, hash_of(entry));
-    written = pwrite(s->fd, entry, sizeof(entry), (off_t)node * ENTRY_BYTES);
-    if (written != ENTRY_BYTES) warn_once(s, written < 0 ? errno : ENOSPC);
 }
 
-void sherd_keeper_serials_open(struct sherd_keeper_serials *s, const char *directory)
+void sherd_keeper_serials_load(struct sherd_keeper_serials *s, struct sherd_office *office)
 {
-    char path[PATH_MAX];
+    uint8_t *bytes = NULL;
+    size_t size = 0;
+    int rc = sherd_office_read(office, SHERD_RECORD_SERIALS, &bytes, &size, NULL);
 
-    snprintf(path, sizeof(path), "%s/serials", directory);
-    *s = (struct sherd_keeper_serials){.fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644)};
-    if (s->fd < 0) {
-        warn_once(s, errno);
-        return;
+    *s = (struct sherd_keeper_serials){0};
+    if (rc < 0 && rc != -ENOENT) warn_once(s, office);
+    if (rc < 0) return;
+    for (size_t node = 0; node < SHERD_NODES_MAX && node < size / ENTRY_BYTES; node++)
+        decode(bytes + node * ENTRY_BYTES, &s->of[node]);
+    free(bytes);
+}
+
+void sherd_keeper_serials_save(struct sherd_keeper_serials *s, struct sherd_office *office)
+{
+    uint8_t bytes[SHERD_NODES_MAX * ENTRY_BYTES];
+    struct sherd_lease_value value = {.bytes.data = bytes};
+
+    if (!s->is_unsaved) return;
+    for (size_t node = 0; node < SHERD_NODES_MAX; node++) {
+        encode(&s->of[node], bytes + node * ENTRY_BYTES);
+        if (s->of[node].serial != 0) value.bytes.size = (node + 1) * ENTRY_BYTES;
     }
-    for (uint16_t node = 0; node < SHERD_NODES_MAX; node++)
-        read_entry(s, node);
-}
-
-void sherd_keeper_serials_close(struct sherd_keeper_serials *s)
-{
-    if (s->fd >= 0) close(s->fd);
-    s->fd = -1;
+    s->is_unsaved = sherd_office_swap(office, SHERD_RECORD_SERIALS, value) < 0;
+    if (s->is_unsaved) warn_once(s, office);
 }
 
 uint64_t sherd_keeper_serials_heard(const struct sherd_keeper_serials *s,
@@ -79,12 +75,9 @@ uint64_t sherd_keeper_serials_heard(const struct sherd_keeper_serials *s,
 }
 
 bool sherd_keeper_serials_has_followed(const struct sherd_keeper_serials *s,
-                                       const struct sherd_report *r, bool is_own)
+                                       const struct sherd_report *r)
 {
-    const struct sherd_keeper_serial *known = &s->of[r->node];
-
-    return known->incarnation == r->incarnation &&
-           (known->has_grown || (is_own && known->is_from_file));
+    return s->of[r->node].incarnation == r->incarnation && s->of[r->node].has_grown;
 }
 
 void sherd_keeper_serials_note(struct sherd_keeper_serials *s, const struct sherd_report *r)
@@ -97,7 +90,7 @@ void sherd_keeper_serials_note(struct sherd_keeper_serials *s, const struct sher
     if (r->serial > known->serial) {
         known->serial = r->serial;
         known->has_grown = known->is_reported;
-        if (s->fd >= 0) write_entry(s, r->node);
+        s->is_unsaved = true;
     }
     known->is_reported = true;
 }

@@ -76,8 +76,7 @@ static void answer_heard(struct sherd_keeper_server *s, const struct sherd_reque
                          const struct sherd_report *report)
 {
     uint8_t body[sizeof(uint64_t) + 1];
-    bool has_followed = sherd_keeper_serials_has_followed(s->serials, report,
-                                                          report->node == s->authority->conf->self);
+    bool has_followed = sherd_keeper_serials_has_followed(s->serials, report);
     struct sherd_answer a = {
         .kind = SHERD_HEARD,
         .epoch = sherd_newcomer_replaced_in(&s->authority->membership, report),
@@ -199,8 +198,7 @@ static void on_get_map(struct sherd_keeper_server *s, const struct sherd_request
 
 static void on_stats(struct sherd_keeper_server *s, const struct sherd_request *r)
 {
-    char *text =
-        sherd_keeper_stats(s->authority, s->refusals, s->serials, s->counters, s->guard.access);
+    char *text = sherd_keeper_stats(s);
 
     answer(s, r, SHERD_STATS_ARE, (struct sherd_bytes){text, text ? strlen(text) : 0});
     free(text);
@@ -224,14 +222,27 @@ static bool refuses_other_map(struct sherd_keeper_server *s, const struct sherd_
     return true;
 }
 
+static bool is_on_etcd(const struct sherd_keeper_server *s)
+{
+    return sherd_lease_kind_of(s->authority->office->lease) == SHERD_LEASE_ETCD;
+}
+
+static enum sherd_reason change_namespace(struct sherd_keeper_server *s,
+                                          const struct sherd_namespace_change *change)
+{
+    if (change->action == SHERD_NAMESPACE_CREATE && change->ns.strategy == SHERD_STRATEGY_RAFT &&
+        !is_on_etcd(s))
+        return SHERD_REASON_NO_ETCD;
+    return sherd_membership_change(&s->authority->membership, change, s->authority->now_ms);
+}
+
 static void on_namespace(struct sherd_keeper_server *s, const struct sherd_request *r)
 {
     struct sherd_namespace_change change;
     enum sherd_reason reason = SHERD_REASON_BAD;
 
     if (refuses_other_map(s, r)) return;
-    if (sherd_namespace_change_decode(r->body, &change) == 0)
-        reason = sherd_membership_change(&s->authority->membership, &change, s->authority->now_ms);
+    if (sherd_namespace_change_decode(r->body, &change) == 0) reason = change_namespace(s, &change);
     if (reason != SHERD_REASON_NONE) {
         refuse(s, r, reason);
         return;
@@ -242,6 +253,20 @@ static void on_namespace(struct sherd_keeper_server *s, const struct sherd_reque
                                                      : "drops",
              change.ns.name);
     answer_plain(s, r, SHERD_SEALED);
+}
+
+static void on_configure(struct sherd_keeper_server *s, const struct sherd_request *r)
+{
+    struct sherd_setting_change change;
+    enum sherd_reason reason = SHERD_REASON_BAD;
+
+    if (refuses_other_map(s, r)) return;
+    if (sherd_setting_change_decode(r->body, &change) == 0)
+        reason = sherd_membership_configure(&s->authority->membership, &change);
+    if (reason == SHERD_REASON_NONE)
+        answer_plain(s, r, SHERD_SEALED);
+    else
+        refuse(s, r, reason);
 }
 
 static void on_accept_loss(struct sherd_keeper_server *s, const struct sherd_request *r)
@@ -296,11 +321,18 @@ static enum sherd_reason store_user(struct sherd_keeper_server *s,
 
     sherd_users_each_key(s->guard.access->users, note_role, &before);
     if (!sherd_rights_may_change_role(rights, before.role, user->role)) return SHERD_REASON_DENIED;
-    reason = sherd_users_store(s->guard.access->users, user, sherd_clock_wall_ms_now());
+    reason = sherd_user_record_store(s->users, user);
     if (reason == SHERD_REASON_NONE)
         log_info("keeper: %s sets the user %s: %s", rights->name[0] ? rights->name : "the operator",
                  user->name, sherd_role_name(user->role));
     return reason;
+}
+
+/* Of a change that failed. Without an answer the client asks again, or says that it is uncertain.
+ */
+static bool may_have_been_saved(const struct sherd_keeper_server *s)
+{
+    return s->authority->office->is_lost || is_on_etcd(s);
 }
 
 static void on_set_user(struct sherd_keeper_server *s, const struct sherd_request *r,
@@ -316,6 +348,8 @@ static void on_set_user(struct sherd_keeper_server *s, const struct sherd_reques
     if (rc >= 0 && change.count == 1) reason = store_user(s, rights, change.users);
     if (reason == SHERD_REASON_DENIED)
         deny(s, r, rights);
+    else if (reason == SHERD_REASON_STORE_FULL && may_have_been_saved(s))
+        s->counters->messages_dropped++;
     else if (reason != SHERD_REASON_NONE)
         refuse(s, r, reason);
     else if (sherd_roster_encode(change.users, 1, &body, &size) == 0)
@@ -336,6 +370,7 @@ static void on_request(struct sherd_keeper_server *s, const struct sherd_request
     case SHERD_GET_USERS: answer_users(s, r, sherd_rights_only_user(rights)); return;
     case SHERD_SET_USER: on_set_user(s, r, rights); return;
     case SHERD_NAMESPACE: on_namespace(s, r); return;
+    case SHERD_CONFIGURE: on_configure(s, r); return;
     case SHERD_HEARTBEAT: on_heartbeat(s, r); return;
     case SHERD_STARTING:
         sherd_membership_hear_starting(&s->authority->membership, r->since, r->id,

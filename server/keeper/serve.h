@@ -13,16 +13,19 @@
 #include "server/keeper/peers.h"
 #include "server/keeper/refusals.h"
 #include "server/keeper/serials.h"
+#include "server/keeper/user_record.h"
 
 /* Ready for use once the pointers are set and the rest is zero. */
 struct sherd_keeper_server {
     void *socket;             /* the keeper's ROUTER, borrowed */
+    const char *endpoint;     /* of that socket */
     struct sherd_guard guard; /* with its `access` set */
     struct sherd_keeper_authority *authority;
     struct sherd_keeper_peers *peers;
     struct sherd_keeper_claims *claims;
     struct sherd_keeper_refusals *refusals;
     struct sherd_keeper_serials *serials;
+    struct sherd_user_record *users;
     struct sherd_keeper_counters *counters;
 
     struct sherd_router_message in;

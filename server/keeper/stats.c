@@ -179,12 +179,35 @@ static json_t *counters_json(const struct sherd_keeper_counters *counters,
     return out;
 }
 
-char *sherd_keeper_stats(const struct sherd_keeper_authority *a,
-                         const struct sherd_keeper_refusals *refusals,
-                         const struct sherd_keeper_serials *serials,
-                         const struct sherd_keeper_counters *counters,
-                         const struct sherd_access *access)
+/* A candidate is a node that is alive and sees this keeper's lease, so that it could take it. */
+static void add_election(json_t *out, const struct sherd_keeper_server *s)
 {
+    const struct sherd_keeper_authority *a = s->authority;
+    const struct sherd_lease *lease = a->office->lease;
+    json_t *candidates = json_array();
+    bool can_fail_over = false;
+
+    for (uint16_t i = 0; i < a->membership.map->node_count; i++) {
+        if (s->peers->of[i].lease_term != a->office->term ||
+            !sherd_member_is_alive(&a->membership.members[i], a->now_ms))
+            continue;
+        json_array_append_new(candidates, json_integer(i));
+        can_fail_over |= i != a->conf->self;
+    }
+    json_object_set_new(out, "node", json_integer(a->conf->self));
+    json_object_set_new(out, "endpoint", json_string(s->endpoint));
+    json_object_set_new(
+        out, "backend",
+        json_string(sherd_lease_kind_of(lease) == SHERD_LEASE_ETCD ? "etcd" : "folder"));
+    json_object_set_new(out, "place", json_string(sherd_lease_place(lease)));
+    json_object_set_new(out, "candidates", candidates);
+    json_object_set_new(out, "can_fail_over", json_boolean(can_fail_over));
+}
+
+char *sherd_keeper_stats(const struct sherd_keeper_server *s)
+{
+    const struct sherd_keeper_authority *a = s->authority;
+    const struct sherd_access *access = s->guard.access;
     const struct sherd_map *map = a->membership.map;
     json_t *out = json_object();
     char *text;
@@ -207,8 +230,9 @@ char *sherd_keeper_stats(const struct sherd_keeper_authority *a,
     json_object_set_new(out, "without_quorum", without_quorum_json(a));
     json_object_set_new(out, "one_loss_from_lost", number(count_worn(&a->membership)));
     json_object_set_new(out, "crowded_zones", crowded_zones_json(map));
-    json_object_set_new(out, "nodes", nodes_json(a, refusals, serials));
-    json_object_set_new(out, "counters", counters_json(counters, access));
+    json_object_set_new(out, "nodes", nodes_json(a, s->refusals, s->serials));
+    json_object_set_new(out, "counters", counters_json(s->counters, access));
+    add_election(out, s);
     text = json_dumps(out, JSON_COMPACT);
     json_decref(out);
     return text;

@@ -15,6 +15,7 @@
 #include "server/common/directory.h"
 #include "server/common/map_new.h"
 #include "server/common/map_query.h"
+#include "server/lease/lease.h"
 
 enum {
     QUERY_MS = 1000,
@@ -42,6 +43,61 @@ static bool lacks_file(const char *directory, const char *name)
 
     snprintf(path, sizeof(path), "%s/%s", directory, name);
     return is_missing(path);
+}
+
+/* The maps of the others */
+
+struct stored {
+    int rc; /* of reading the map; -ENOENT: there is none */
+    uint8_t *bytes;
+    size_t size;
+    struct sherd_lease_view view;
+};
+
+static void read_stored(enum sherd_lease_kind kind, const struct sherd_conf *conf, struct stored *s)
+{
+    struct sherd_lease *lease = NULL;
+
+    s->rc = sherd_lease_open(kind, conf, false, &lease);
+    if (s->rc == 0) s->rc = sherd_lease_look(lease, &s->view);
+    if (s->rc == 0) s->rc = sherd_lease_read(lease, SHERD_RECORD_MAP, &s->bytes, &s->size, NULL);
+    sherd_lease_close(lease);
+}
+
+/* A map in etcd may be that of another cluster of the same name. */
+static bool has_node_elsewhere(const struct sherd_conf *conf, struct sherd_bytes bytes)
+{
+    struct sherd_map *map = NULL;
+    bool is_elsewhere =
+        sherd_map_new(bytes, &map) == 0 && conf->self < map->node_count &&
+        strcmp(map->nodes[conf->self].endpoint, conf->nodes[conf->self].endpoint) != 0;
+
+    free(map);
+    return is_elsewhere;
+}
+
+/* The keeper's back end answers for it, if this server has one. With `init` and no map there, the
+ * cluster is a new one, which is told as an empty map. */
+static void query(const struct sherd_conf *conf, const struct sherd_credential *credential,
+                  bool init, sherd_map_query_fn *on_map, void *context)
+{
+    struct stored s = {.rc = conf->keeper_dir[0] || conf->etcd.urls[0] ? -ENOENT : -ENODEV};
+
+    if (conf->keeper_dir[0] && !is_missing(conf->keeper_dir))
+        read_stored(SHERD_LEASE_FOLDER, conf, &s);
+    if (s.rc == -ENOENT && conf->etcd.urls[0]) {
+        read_stored(SHERD_LEASE_ETCD, conf, &s);
+        if (s.rc == 0 && has_node_elsewhere(conf, (struct sherd_bytes){s.bytes, s.size})) {
+            s.rc = -EXDEV;
+            s.view.endpoint[0] = '\0';
+        }
+    }
+
+    bool is_answer = s.rc == 0 || (s.rc == -ENOENT && init);
+    if (!is_answer || !on_map(context, true, (struct sherd_bytes){s.bytes, s.size}))
+        sherd_map_query(conf, credential, s.view.endpoint[0] ? s.view.endpoint : conf->keeper,
+                        QUERY_MS, on_map, context);
+    free(s.bytes);
 }
 
 /* Whether this node had a store */
@@ -113,7 +169,6 @@ int sherd_state_dir_check(const struct sherd_conf *conf, const struct sherd_cred
 
     sherd_state_dir_store_path(conf, conf->self, own);
     if (!is_missing(own)) return 0;
-    if (init && conf->keeper_dir[0] && lacks_file(conf->keeper_dir, "map")) return 0;
     for (;;) {
         bool is_there = access(conf->state_dir, F_OK) == 0;
         int foreign = is_there ? find_foreign_store(conf) : -1;
@@ -121,8 +176,7 @@ int sherd_state_dir_check(const struct sherd_conf *conf, const struct sherd_cred
         if (past.verdict == PAST_NO_STORE || (is_there && foreign < 0)) return 0;
         if ((!is_there && past.verdict == PAST_STORE) || sherd_clock_now_us() >= end_us)
             return refuse(conf, foreign, &past);
-        if (past.verdict == PAST_UNKNOWN)
-            sherd_map_query(conf, credential, QUERY_MS, judge_past, &past);
+        if (past.verdict == PAST_UNKNOWN) query(conf, credential, init, judge_past, &past);
         usleep(PAUSE_US);
     }
 }
@@ -157,7 +211,7 @@ int sherd_state_dir_check_cluster(const struct sherd_conf *conf,
 {
     struct census c = {.own = cluster};
 
-    sherd_map_query(conf, credential, QUERY_MS, count_cluster, &c);
+    query(conf, credential, false, count_cluster, &c);
     if (c.is_own_found || (!c.is_keeper_of_other && 2 * c.nodes_of_other <= conf->node_count))
         return 0;
     log_error("state_dir %s holds a store of another cluster, %016" PRIx64 ", while %s of cluster "

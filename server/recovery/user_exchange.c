@@ -1,8 +1,6 @@
 #include "server/recovery/user_exchange.h"
 
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "client/base/clock.h"
 #include "client/base/log.h"
@@ -12,6 +10,7 @@ enum {
     PULL_TIMEOUT_MS = 1000,
     CATCH_UP_MS = 1000, /* then a server goes on with its saved copy, or says why it waits */
     CATCH_UP_POLL_MS = 20,
+    FETCH_US = 500000,
 };
 
 void sherd_user_exchange_init(struct sherd_user_exchange *exchange, struct sherd_engine *engine,
@@ -73,9 +72,11 @@ void sherd_user_exchange_turn(struct sherd_user_exchange *exchange, uint64_t now
 
 /* Before the server listens */
 
-static int pull_once(struct sherd_user_exchange *exchange, const atomic_bool *stop)
+static int pull_once(struct sherd_user_exchange *exchange, const atomic_bool *stop,
+                     bool (*fetch)(void *context), void *context)
 {
     uint64_t late_us = sherd_clock_now_us() + CATCH_UP_MS * UINT64_C(1000);
+    uint64_t fetch_us = sherd_clock_now_us() + FETCH_US;
 
     while (!exchange->from_keeper.has_succeeded && !exchange->from_node.has_succeeded) {
         if (atomic_load(stop)) return 0;
@@ -86,6 +87,10 @@ static int pull_once(struct sherd_user_exchange *exchange, const atomic_bool *st
                      "key, and that this node's user has not been revoked");
             late_us = UINT64_MAX;
         }
+        if (sherd_clock_now_us() >= fetch_us) {
+            if (fetch(context)) return 0;
+            fetch_us = sherd_clock_now_us() + FETCH_US;
+        }
         start_pull(exchange->engine, &exchange->from_keeper, SHERD_KEEPER);
         pull_from_next_node(exchange);
 
@@ -95,18 +100,10 @@ static int pull_once(struct sherd_user_exchange *exchange, const atomic_bool *st
     return 0;
 }
 
-/* --keeper-lost means nothing to a keeper that has its map. */
-static bool is_established_keeper(const struct sherd_conf *conf)
-{
-    char map[sizeof(conf->keeper_dir) + sizeof("/map")];
-
-    snprintf(map, sizeof(map), "%s/map", conf->keeper_dir);
-    return conf->keeper_dir[0] != '\0' && (!conf->is_keeper_lost || access(map, F_OK) == 0);
-}
-
 /* Every server that listens has done this, so the answer of any one is enough. */
 int sherd_user_exchange_catch_up(const struct sherd_conf *conf, struct sherd_access *access,
-                                 const atomic_bool *stop)
+                                 const atomic_bool *stop, bool (*fetch)(void *context),
+                                 void *context)
 {
     const char *seeds[SHERD_NODES_MAX];
     struct sherd_engine_config config = {.seeds = seeds,
@@ -118,14 +115,14 @@ int sherd_user_exchange_catch_up(const struct sherd_conf *conf, struct sherd_acc
     struct sherd_engine *engine = NULL;
     struct sherd_user_exchange exchange;
 
-    if (!config.keys || is_established_keeper(conf)) return 0;
+    if (!config.keys || fetch(context)) return 0;
     for (size_t i = 0; i < conf->node_count; i++)
         seeds[i] = conf->nodes[i].endpoint;
 
     int rc = sherd_engine_open(&config, &engine);
     if (rc == 0) {
         sherd_user_exchange_init(&exchange, engine, conf, access->users);
-        rc = pull_once(&exchange, stop);
+        rc = pull_once(&exchange, stop, fetch, context);
         sherd_engine_close(engine);
     }
     if (rc < 0) log_error("the users cannot be fetched: %s", strerror(-rc));

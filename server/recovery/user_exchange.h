@@ -2,7 +2,7 @@
  *
  * A node pulls the roster from the keeper five times a second, and as often from one other node in
  * turn. The first makes a revocation count quickly. The second reaches nodes that are cut off from
- * the keeper, and gives the users back to a keeper that has lost its folder. While nothing changes,
+ * the keeper, and gives the users back to a keeper that has lost its state. While nothing changes,
  * a pull is a digest and an empty answer. */
 #ifndef SHERD_SERVER_RECOVERY_USER_EXCHANGE_H
 #define SHERD_SERVER_RECOVERY_USER_EXCHANGE_H
@@ -38,10 +38,12 @@ void sherd_user_exchange_turn(struct sherd_user_exchange *exchange, uint64_t now
 /* Pulls the users before a server with keys starts to listen, so that it admits no key that was
  * revoked while it was down, and denies none that was added.
  *
- * A server that has a saved copy waits for a second at most. One that has none waits until the
- * keeper or a node answers, or *stop is set. The keeper's own server waits only if it takes over
- * from a lost keeper. Returns 0, also when it was stopped; or a negative errno, logged. */
+ * `fetch` tries to get them from the keeper's back end, and returns whether it has. A server that
+ * has a saved copy waits for a second at most. One that has none waits until `fetch` succeeds, the
+ * keeper or a node answers, or *stop is set. Returns 0, also when it was stopped; or a negative
+ * errno, logged. */
 int sherd_user_exchange_catch_up(const struct sherd_conf *conf, struct sherd_access *access,
-                                 const atomic_bool *stop);
+                                 const atomic_bool *stop, bool (*fetch)(void *context),
+                                 void *context);
 
 #endif

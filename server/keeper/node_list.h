@@ -1,0 +1,17 @@
+/* node_list.h - carries the nodes of the configuration file into the map.
+ *
+ * Any server may become the keeper, and its file may be out of date. So the map remembers the last
+ * lists that were replaced, and such a list comes back only if an operator insists. */
+#ifndef SHERD_SERVER_KEEPER_NODE_LIST_H
+#define SHERD_SERVER_KEEPER_NODE_LIST_H
+
+#include "client/base/conf.h"
+#include "coord/map/map.h"
+
+bool sherd_node_list_differs(const struct sherd_map *map, const struct sherd_conf *conf);
+
+/* Returns whether it has changed the map. What happened to a node stays. A list with fewer nodes
+ * than the map is never applied, and one that was replaced before only if `insists`. */
+bool sherd_node_list_apply(struct sherd_map *map, const struct sherd_conf *conf, bool insists);
+
+#endif
