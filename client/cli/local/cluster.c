@@ -82,6 +82,7 @@ static int spawn_node(const struct cli *cli, const struct cli_place *place, unsi
     enum cli_without_map without_map = CLI_WAIT_FOR_MAP;
     int code = cli_layout_make_state(cli, place, node);
 
+    if (code == 0) code = cli_layout_share_keeper(cli, place, node);
     if (is_new && node == 0) without_map = CLI_MAKE_MAP;
     if (!is_new && cli_layout_is_candidate(place, node)) without_map = CLI_RECOVER_MAP;
     return code != 0 ? code : cli_local_spawn(cli, place->dir, node, without_map);

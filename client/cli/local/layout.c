@@ -166,7 +166,7 @@ static void print_node(FILE *file, const struct cli_options *o, const char *dir,
     fprintf(file, "include(\"cluster.conf\")\nself = %u\n", node);
     if (o->secure) fprintf(file, "credential = \"node-%u.key\"\n", node);
     fprintf(file, "state_dir = \"%s/node-%u.state\"\n", dir, node);
-    if (!o->etcd && node == 0) fprintf(file, "keeper_dir = \"%s/keeper\"\n", dir);
+    if (!o->etcd) fprintf(file, "keeper_dir = \"%s/keeper\"\n", dir);
     if (o->metrics) fprintf(file, "metrics_port = %u\n", metrics_port(o, node));
     fprintf(file, "max_memory = \"%llu\"\n", (unsigned long long)o->max_memory_bytes);
     if (o->max_disk_bytes != 0)
