@@ -81,13 +81,12 @@ static void close_all(struct nodes *n, unsigned node)
 {
     struct nodes_one *one = &n->one[node];
 
+    if (one->candidate) sherd_candidate_stop(one->candidate);
     sherd_background_stop(one->background);
-    if (node == 0) {
-        sherd_keeper_stop(n->keeper);
-        n->keeper = NULL;
-    }
     sherd_service_close(one->service);
     if (one->context) zmq_ctx_term(one->context);
+    sherd_candidate_close(one->candidate);
+    one->candidate = NULL;
     sherd_users_close(one->access.users);
     one->access.users = NULL;
     one->background = NULL;
@@ -112,9 +111,12 @@ static int open_all(struct nodes *n, unsigned node)
     rc = sherd_service_open(&one->conf, &one->access, one->context, incarnation, &one->progress,
                             &one->signals, &one->service);
     if (rc == 0 && node == 0)
-        rc = sherd_keeper_start(&one->conf, &one->access, !one->conf.is_keeper_lost, one->context,
-                                &one->signals.sightings, &n->keeper);
+        rc = sherd_candidate_open(&one->conf, &one->access, !one->conf.is_keeper_lost,
+                                  &one->candidate);
+    if (rc == 0 && node == 0)
+        rc = sherd_candidate_start(one->candidate, one->context, &one->progress, &one->signals);
     if (rc < 0) return rc;
+    if (node == 0) sherd_candidate_stand(one->candidate, 0);
     sherd_service_life(one->service, &life);
     return sherd_background_start(&one->conf, &one->access, one->context, &life, &one->progress,
                                   &one->signals, &one->background);

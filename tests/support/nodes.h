@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 #include "client/base/conf.h"
-#include "server/keeper/keeper.h"
+#include "server/keeper/candidate.h"
 #include "server/recovery/background.h"
 #include "server/service/service.h"
 
@@ -20,6 +20,7 @@ struct nodes_one {
     struct sherd_progress progress;
     struct sherd_signals signals;
     struct sherd_access access;
+    struct sherd_candidate *candidate;
     struct sherd_service *service;
     struct sherd_background *background;
     void *context;
@@ -32,7 +33,6 @@ struct nodes_one {
 struct nodes {
     char dir[NODES_PATH_SIZE]; /* exists; the caller's */
     struct sherd_conf conf;
-    struct sherd_keeper *keeper;
     struct nodes_one one[NODES];
 };
 

@@ -53,7 +53,7 @@ static enum sherd_reason serve(const struct sherd_request *request)
     if (request->kind != SHERD_SET_USER) return SHERD_REASON_NONE;
     assert_int_equal(sherd_roster_merge(&one, request->body), 1);
 
-    enum sherd_reason reason = sherd_users_store(keeper, one.users, 100);
+    enum sherd_reason reason = sherd_users_store(keeper, one.users, 100, NULL, NULL);
     sherd_roster_fini(&one);
     return reason;
 }
@@ -117,7 +117,7 @@ static void test_outcomes(void **state)
 
         assert_int_equal(sherd_users_open(&conf, NULL, &keeper), 0);
         if (rows[i].is_name_taken)
-            assert_int_equal(sherd_users_store(keeper, &other, 50), SHERD_REASON_NONE);
+            assert_int_equal(sherd_users_store(keeper, &other, 50, NULL, NULL), SHERD_REASON_NONE);
         script = rows[i].script;
         assert_int_equal(sherd_user_store(NULL, &user, &outcome), 0);
         if (outcome != rows[i].outcome) fail_msg("row %zu: %s", i, sherd_outcome_name(outcome));

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "server/access/users.h"
+#include "server/common/whole_file.h"
 #include "tests/support/folder.h"
 
 struct fixture {
@@ -18,6 +19,14 @@ struct fixture {
     struct sherd_users *users;
     struct sherd_user alice; /* stored at the time 100 */
 };
+
+/* As the keeper does through a folder's lease. */
+static int save(void *context, struct sherd_bytes roster)
+{
+    struct fixture *f = context;
+
+    return sherd_whole_file_write(f->conf.keeper_dir, sherd_users_record_name(f->users), roster);
+}
 
 static int set_up(void **state)
 {
@@ -29,7 +38,7 @@ static int set_up(void **state)
     assert_non_null(mkdtemp(f->conf.keeper_dir));
     snprintf(f->file, sizeof(f->file), "%s/users", f->conf.keeper_dir);
     assert_int_equal(sherd_users_open(&f->conf, NULL, &f->users), 0);
-    assert_int_equal(sherd_users_store(f->users, &f->alice, 100), SHERD_REASON_NONE);
+    assert_int_equal(sherd_users_store(f->users, &f->alice, 100, save, f), SHERD_REASON_NONE);
     *state = f;
     return 0;
 }
@@ -65,10 +74,10 @@ static void test_conflicts(void **state)
     struct sherd_user bob = {.name = "bob", .role = SHERD_ROLE_READER, .public_key = {1}};
 
     again.changed_ms = 0;
-    assert_int_equal(sherd_users_store(f->users, &again, 200), SHERD_REASON_EXISTS);
-    assert_int_equal(sherd_users_store(f->users, &bob, 200), SHERD_REASON_EXISTS);
+    assert_int_equal(sherd_users_store(f->users, &again, 200, save, f), SHERD_REASON_EXISTS);
+    assert_int_equal(sherd_users_store(f->users, &bob, 200, save, f), SHERD_REASON_EXISTS);
     bob.public_key[0] = 2;
-    assert_int_equal(sherd_users_store(f->users, &bob, 200), SHERD_REASON_NONE);
+    assert_int_equal(sherd_users_store(f->users, &bob, 200, save, f), SHERD_REASON_NONE);
 }
 
 static void test_revocation_with_a_clock_that_went_back(void **state)
@@ -81,7 +90,7 @@ static void test_revocation_with_a_clock_that_went_back(void **state)
     assert_int_equal(sherd_users_answer(f->users, &request, NULL, &old, &size), 0);
     assert_true(admits_alice(f));
     f->alice.role = SHERD_ROLE_NONE;
-    assert_int_equal(sherd_users_store(f->users, &f->alice, 50), SHERD_REASON_NONE);
+    assert_int_equal(sherd_users_store(f->users, &f->alice, 50, save, f), SHERD_REASON_NONE);
     assert_int_equal(f->alice.changed_ms, 101);
     assert_int_equal(restart(f), 0);
     assert_int_equal(sherd_users_merge(f->users, (struct sherd_bytes){old, size}), 0);
@@ -97,7 +106,7 @@ static void test_unsaved_change_does_not_count(void **state)
     snprintf(temporary, sizeof(temporary), "%s.new", f->file);
     assert_int_equal(mkdir(temporary, 0700), 0);
     f->alice.role = SHERD_ROLE_NONE;
-    assert_int_equal(sherd_users_store(f->users, &f->alice, 200), SHERD_REASON_STORE_FULL);
+    assert_int_equal(sherd_users_store(f->users, &f->alice, 200, save, f), SHERD_REASON_STORE_FULL);
     assert_int_equal(f->alice.changed_ms, 100);
     assert_true(admits_alice(f));
 }
@@ -131,7 +140,7 @@ static void test_users_count_only_under_their_cluster_key(void **state)
     assert_false(sherd_users_were_saved(f->users));
     f->alice.changed_ms = 0;
     f->alice.public_key[0] = 2;
-    assert_int_equal(sherd_users_store(f->users, &f->alice, 200), SHERD_REASON_NONE);
+    assert_int_equal(sherd_users_store(f->users, &f->alice, 200, save, f), SHERD_REASON_NONE);
     assert_false(admits_alice_under(f, &second));
     assert_false(admits_alice_under(f, NULL));
 

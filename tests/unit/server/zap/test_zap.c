@@ -40,7 +40,7 @@ static struct sherd_keys make_keys(void)
 
 static void store(struct sherd_user *user)
 {
-    assert_int_equal(sherd_users_store(users, user, 1), SHERD_REASON_NONE);
+    assert_int_equal(sherd_users_store(users, user, 1, NULL, NULL), SHERD_REASON_NONE);
 }
 
 static struct sherd_user add_user(const char *name, const struct sherd_keys *keys)
