@@ -219,6 +219,21 @@ int sherd_accept_loss(struct sherd_client *c, enum sherd_outcome *outcome)
     return rc;
 }
 
+_Static_assert(sizeof(struct sherd_node_info) == SHERD_ENDPOINT_BYTES_MAX + SHERD_ZONE_BYTES_MAX,
+               "it holds what a map does");
+
+bool sherd_node_describe(const struct sherd_client *c, uint16_t node, struct sherd_node_info *out)
+{
+    const struct sherd_map *map = sherd_engine_map(sherd_client_engine(c));
+    const char *endpoint = map ? NULL : sherd_engine_seed(sherd_client_engine(c), node);
+
+    if (map && node < map->node_count) endpoint = map->nodes[node].endpoint;
+    if (!endpoint) return false;
+    strlcpy(out->endpoint, endpoint, sizeof(out->endpoint));
+    strlcpy(out->zone, map ? map->nodes[node].zone : "", sizeof(out->zone));
+    return true;
+}
+
 /* A node that came back empty answers, but the map may still name its earlier incarnation. */
 static bool has_its_shards(const struct sherd_engine *e, const struct sherd_partition *p,
                            uint8_t slot)

@@ -19,10 +19,6 @@ int cli_session_open_at(const struct cli *cli, const struct cli_place *place, ui
 
     if (cli->options.timeout_ms > 0) s.timeout_ms = (uint32_t)cli->options.timeout_ms;
     options.timeout_ms = s.timeout_ms;
-    if (!place->has_conf && cli->command != NULL && cli->command->needs_conf)
-        return cli_fail(cli, CLI_USAGE,
-                        "needs the cluster's configuration, which names the keeper and all nodes: "
-                        "give --conf FILE or set SHERD_CONF");
     if (place->has_conf) {
         options.conf = s.place.conf;
         code = cli_place_load(cli, &s.place, &s.conf);
@@ -96,6 +92,16 @@ bool cli_session_has_map(struct cli_session *s)
     return sherd_cluster_describe(s->client, &outcome, &info) == 0 && outcome == SHERD_OK;
 }
 
+size_t cli_session_node_count(const struct cli_session *s)
+{
+    struct sherd_node_info info;
+    uint16_t count = 0;
+
+    while (count < SHERD_NODES_MAX && sherd_node_describe(s->client, count, &info))
+        count++;
+    return count;
+}
+
 json_t *cli_stats_take(char *text)
 {
     json_t *stats = text != NULL ? json_loads(text, 0, NULL) : NULL;
@@ -113,10 +119,7 @@ json_t *cli_stats_read(struct cli_session *s, uint16_t node)
     return cli_stats_take(text);
 }
 
-json_t *cli_keeper_read(struct cli_session *s)
-{
-    return s->conf.keeper[0] != '\0' ? cli_stats_read(s, SHERD_KEEPER) : NULL;
-}
+json_t *cli_keeper_read(struct cli_session *s) { return cli_stats_read(s, SHERD_KEEPER); }
 
 const json_t *cli_keeper_node(const json_t *keeper, size_t id)
 {
@@ -142,7 +145,7 @@ static bool all_answer(struct cli_session *s)
 {
     bool answers = cli_session_has_map(s);
 
-    for (size_t i = 0; i < s->conf.node_count && answers; i++) {
+    for (size_t i = 0, count = cli_session_node_count(s); i < count && answers; i++) {
         enum sherd_outcome outcome = SHERD_NO_QUORUM;
         char *text = NULL;
         int rc = sherd_node_stats(s->client, (uint16_t)i, &outcome, &text);

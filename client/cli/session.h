@@ -35,6 +35,10 @@ int cli_session_run(const struct cli *cli, struct cli_session *s, struct sherd_o
 /* Whether any node gives one in time. */
 bool cli_session_has_map(struct cli_session *s);
 
+/* How many nodes the client's map has; without a map, how many seeds there are. It does not wait.
+ */
+size_t cli_session_node_count(const struct cli_session *s);
+
 /* Parses an answer, and frees it. NULL: there is none, or it is no JSON. The caller frees. */
 json_t *cli_stats_take(char *text);
 

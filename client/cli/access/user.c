@@ -140,7 +140,7 @@ static void print_behind(const struct change *change, const json_t *behind)
 static int report(struct change *change, const char *done)
 {
     const struct sherd_user *user = &change->user;
-    size_t count = change->session.conf.node_count;
+    size_t count = cli_session_node_count(&change->session);
     bool is_behind[SHERD_NODES_MAX] = {false};
     bool has_waited =
         sherd_user_await(change->session.client, user, AWAIT_MS, is_behind, count) == 0;
@@ -274,7 +274,6 @@ const struct cli_command cli_user_add = {
     .options = CLI_TAKES(ROLE) | CLI_TAKES(PREFIX) | CLI_TAKES(OUT),
     .words_min = 1,
     .words_max = 1,
-    .needs_conf = true,
     .run = run_add,
 };
 
@@ -289,7 +288,6 @@ const struct cli_command cli_user_rotate = {
     .takes_no_ns = true,
     .words_min = 1,
     .words_max = 1,
-    .needs_conf = true,
     .run = run_rotate,
 };
 
@@ -303,6 +301,5 @@ const struct cli_command cli_user_revoke = {
     .takes_no_ns = true,
     .words_min = 1,
     .words_max = 1,
-    .needs_conf = true,
     .run = run_revoke,
 };

@@ -29,25 +29,27 @@ static int encode_nodes(const struct sherd_roster *roster, const struct sherd_us
 }
 
 /* Returns the endpoints of all nodes, separated by commas, or NULL if there is no memory. */
-static char *seeds_of(const struct sherd_conf *conf)
+static char *seeds_of(const struct cli_session *session)
 {
-    char *seeds = calloc(conf->node_count + 1, SHERD_ENDPOINT_BYTES_MAX);
+    size_t count = cli_session_node_count(session);
+    char *seeds = calloc(count + 1, SHERD_ENDPOINT_BYTES_MAX);
     char *end = seeds;
+    struct sherd_node_info node;
 
-    for (size_t i = 0; seeds != NULL && i < conf->node_count; i++) {
+    for (uint16_t i = 0; seeds != NULL && sherd_node_describe(session->client, i, &node); i++) {
         if (i != 0) *end++ = ',';
-        end = stpcpy(end, conf->nodes[i].endpoint);
+        end = stpcpy(end, node.endpoint);
     }
     return seeds;
 }
 
 /* `own` is NULL in a cluster without keys. Returns 0 or a negative errno. */
-static int write_file(const struct sherd_credential *own, const struct sherd_conf *conf,
+static int write_file(const struct sherd_credential *own, const struct cli_session *session,
                       const struct sherd_roster *roster, const char *path, struct sherd_user *user)
 {
     struct cli_secrets secrets = {0};
     struct cli_keyfile keyfile = {.user = user->name, .secrets = &secrets};
-    char *seeds = seeds_of(conf);
+    char *seeds = seeds_of(session);
     void *nodes = NULL;
     int rc = seeds != NULL ? cli_secrets_make(&secrets) : -ENOMEM;
 
@@ -90,7 +92,7 @@ int cli_user_file_write(const struct cli *cli, const struct cli_session *session
                         "have: run this with --credential and the file of a node");
     }
 
-    int rc = write_file(own_path != NULL ? &own : NULL, &session->conf, roster, path, user);
+    int rc = write_file(own_path != NULL ? &own : NULL, session, roster, path, user);
     sherd_credential_fini(&own);
     if (rc == -EEXIST)
         return cli_fail(cli, CLI_ENVIRONMENT,

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/cli/admin/keeper_view.h"
 #include "coord/base/limits.h"
 
 enum { MISSED_MS = 3000 }; /* a node has connected to the keeper by then, also on a busy machine */
@@ -50,8 +51,8 @@ static bool is_deaf(const struct cli_health *h, size_t node)
 
 static void judge_unreachable(struct cli_health *h, const struct cli_session *s, size_t node)
 {
-    const char *mapped = cli_health_endpoint(h, s, node),
-               *configured = s->conf.nodes[node].endpoint;
+    const char *mapped = h->nodes[node].info.endpoint;
+    const char *configured = node < s->conf.node_count ? s->conf.nodes[node].endpoint : mapped;
 
     cli_problems_add(&h->problems, CLI_PROBLEM_UNREACHABLE, "node %zu (%s) does not answer", node,
                      mapped);
@@ -102,7 +103,7 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
         cli_problems_add(&h->problems, CLI_PROBLEM_NOT_REPORTING,
                          "node %zu runs, but does not report to the keeper (%s), which may mark it "
                          "out after vacate_after_ms",
-                         i, s->conf.keeper);
+                         i, cli_keeper_view_endpoint(h, s));
     if (is_deaf(h, i))
         cli_problems_add(&h->problems, CLI_PROBLEM_GETS_NO_MAP,
                          "node %zu reports to the keeper but receives no map and no answers, so it "
@@ -110,8 +111,7 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
                          i);
     if (node->is_another)
         cli_problems_add(&h->problems, CLI_PROBLEM_WRONG_FILE,
-                         "the server at %s says that it is not node %zu", s->conf.nodes[i].endpoint,
-                         i);
+                         "the server at %s says that it is not node %zu", node->info.endpoint, i);
     else if (node->stats == NULL && cli_keeper_node_is(cli_keeper_node(h->keeper, i), "starting"))
         cli_problems_add(&h->problems, CLI_PROBLEM_OPENING, "node %zu is still opening its store",
                          i);
@@ -219,12 +219,12 @@ static void judge_audits(struct cli_health *h)
                          cli_show_count(text, held, "partition"));
 }
 
-/* True if some node is down or marked out, or is not in this file and was not asked. */
+/* True if some node is down or marked out. */
 static bool may_lack_a_node(const struct cli_health *h)
 {
     for (size_t i = 0; i < h->count; i++)
         if (cli_keeper_node_is(cli_keeper_node(h->keeper, i), "out")) return true;
-    return h->silent > 0 || h->info.node_count > h->count;
+    return h->silent > 0;
 }
 
 /* Names the namespaces too, so that the operator knows what accepting the loss would delete. */
@@ -279,28 +279,19 @@ static void judge_lost_values(struct cli_health *h, const struct cli_session *s)
 static void judge_cluster(struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
-    bool is_keeper_unreachable = s->conf.keeper[0] != '\0' && h->keeper == NULL;
     uint64_t worn = cli_stats_number(h->keeper, NULL, "one_loss_from_lost");
 
+    cli_keeper_view_judge_absence(h, s);
     judge_keeper(h);
     judge_audits(h);
     if (!h->has_info) {
         cli_problems_add(&h->problems, CLI_PROBLEM_NO_MAP, "no node knows a cluster map");
-        if (is_keeper_unreachable && h->silent < h->count)
-            cli_problems_add(&h->problems, CLI_PROBLEM_KEEPER_UNREACHABLE,
-                             "the keeper (%s) does not answer, and the first map comes from it",
-                             s->conf.keeper);
         return;
     }
-    if (info->node_count > h->count)
-        cli_problems_add(
-            &h->problems, CLI_PROBLEM_WRONG_FILE,
-            "the cluster has %u nodes, but this file lists only %zu, so the others were not asked",
-            info->node_count, h->count);
-    if (is_keeper_unreachable)
-        cli_problems_add(&h->problems, CLI_PROBLEM_KEEPER_UNREACHABLE,
-                         "the keeper (%s) does not answer, so no node can be marked out or rebuilt",
-                         s->conf.keeper);
+    if (s->conf.node_count > info->node_count)
+        cli_problems_add(&h->problems, CLI_PROBLEM_NOT_ADDED,
+                         "this file lists %zu nodes, but the cluster has only %u",
+                         s->conf.node_count, info->node_count);
     judge_losses(h, s);
     judge_lost_values(h, s);
     judge_degraded(h);
@@ -388,6 +379,7 @@ static void judge_undecided(struct cli_health *h)
 void cli_diagnose(struct cli_health *h, const struct cli_session *s)
 {
     judge_cluster(h, s);
+    if (!h->has_ids) return;
     for (size_t i = 0; i < h->count; i++)
         judge_node(h, s, i);
     judge_clocks(h);

@@ -190,7 +190,6 @@ static int show_usage(const struct cli *cli, const struct cli_session *s, struct
     return cli->options.json ? print_json(usage) : print_text(usage);
 }
 
-/* The map says how many nodes there are, so no configuration file is needed. */
 static int ask_nodes(const struct cli *cli, struct cli_session *s, struct cli_health *out)
 {
     struct sherd_cluster_info info;
@@ -199,7 +198,7 @@ static int ask_nodes(const struct cli *cli, struct cli_session *s, struct cli_he
 
     if (rc != 0) return cli_fail_errno(cli, rc);
     if (outcome != SHERD_OK) return cli_fail_outcome(cli, (struct sherd_bytes){"", 0}, outcome);
-    return cli_health_ask(cli, s, MIN(info.node_count, SHERD_NODES_MAX), out);
+    return cli_health_ask(cli, s, out);
 }
 
 static int run_du(struct cli *cli)

@@ -1,11 +1,14 @@
 #include "client/cli/admin/health.h"
 
+#include <bsd/string.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/admin/diagnosis.h"
 #include "coord/base/limits.h"
+
+enum { NO_ID = UINT16_MAX };
 
 uint64_t cli_stats_number(const json_t *object, const char *outer, const char *name)
 {
@@ -79,7 +82,7 @@ static bool is_of_another(const json_t *stats, uint16_t node)
 {
     const json_t *id = json_object_get(stats, "node");
 
-    return id != NULL && json_integer_value(id) != node;
+    return node != NO_ID && id != NULL && json_integer_value(id) != node;
 }
 
 /* Takes `stats` over; NULL: the node has not answered. */
@@ -132,15 +135,6 @@ void cli_node_fini(struct cli_node *node)
     node->stats = NULL;
 }
 
-const char *cli_health_endpoint(const struct cli_health *h, const struct cli_session *s,
-                                size_t node)
-{
-    const char *mapped =
-        json_string_value(json_object_get(cli_keeper_node(h->keeper, node), "endpoint"));
-
-    return mapped != NULL ? mapped : s->conf.nodes[node].endpoint;
-}
-
 bool cli_node_is_settled(const struct cli_node *node)
 {
     return node->stats != NULL && !node->is_unconfirmed && node->live > 0 && node->learning == 0 &&
@@ -186,40 +180,61 @@ static void count_degraded(struct cli_health *h)
         if (h->keeper == NULL && is_on_all) slots = h->info.partitions;
         if (slots > h->degraded) h->degraded = slots;
     }
-    h->is_degraded_known =
-        h->count >= h->info.node_count && (h->silent == 0 || h->keeper != NULL || is_on_all);
+    h->is_degraded_known = h->silent == 0 || h->keeper != NULL || is_on_all;
+}
+
+static void describe_node(const struct cli_session *s, const struct cli_health *h, uint16_t node)
+{
+    struct sherd_node_info *info = &h->nodes[node].info;
+
+    sherd_node_describe(s->client, node, info);
+    if (!h->has_info && node < s->conf.node_count)
+        strlcpy(info->zone, s->conf.nodes[node].zone, sizeof(info->zone));
 }
 
 /* The nodes and the keeper, all at once: else each that is silent would cost its own wait. */
 static int ask_all(struct cli_session *s, struct cli_health *h)
 {
     struct sherd_node_report reports[SHERD_NODES_MAX + 1] = {0};
-    bool has_keeper = s->conf.keeper[0] != '\0';
+    size_t count = cli_session_node_count(s);
     int rc;
 
-    for (size_t i = 0; i < h->count; i++)
+    h->nodes = calloc(count + 1, sizeof(*h->nodes)); /* never 0 bytes */
+    if (h->nodes == NULL) return -ENOMEM;
+    for (size_t i = 0; i < count; i++)
         reports[i].node = (uint16_t)i;
-    reports[h->count].node = SHERD_KEEPER;
-    rc = sherd_node_stats_all(s->client, reports, has_keeper ? h->count + 1 : h->count);
+    reports[count].node = SHERD_KEEPER;
+    h->asked_wall_ms = cli_wall_ms();
+    rc = sherd_node_stats_all(s->client, reports, count + 1);
     if (rc < 0) return rc;
-    for (size_t i = 0; i < h->count; i++)
-        take_stats((uint16_t)i, cli_stats_take(reports[i].json), &h->nodes[i]);
-    if (has_keeper) h->keeper = cli_stats_take(reports[h->count].json);
+    h->count = count;
+    for (size_t i = 0; i < count; i++) {
+        take_stats(h->has_ids ? (uint16_t)i : NO_ID, cli_stats_take(reports[i].json), &h->nodes[i]);
+        describe_node(s, h, (uint16_t)i);
+    }
+    h->keeper = cli_stats_take(reports[count].json);
     return 0;
 }
 
-int cli_health_ask(const struct cli *cli, struct cli_session *s, size_t count,
-                   struct cli_health *out)
+static void describe_cluster(struct cli_session *s, struct cli_health *h)
 {
-    struct cli_health h = {.count = count, .asked_wall_ms = cli_wall_ms()};
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
+
+    h->has_info = sherd_cluster_describe(s->client, &outcome, &h->info) == 0 && outcome == SHERD_OK;
+    h->has_ids = h->has_info || s->place.has_conf;
+    if (outcome == SHERD_DENIED || outcome == SHERD_INCOMPATIBLE) h->refusal = outcome;
+    if (!h->has_info)
+        h->info = (struct sherd_cluster_info){.k = (uint8_t)s->conf.k, .m = (uint8_t)s->conf.m};
+}
+
+int cli_health_ask(const struct cli *cli, struct cli_session *s, struct cli_health *out)
+{
+    struct cli_health h = {.problems.texts = json_array()};
     int rc;
 
-    h.problems.texts = json_array();
-    h.nodes = calloc(h.count, sizeof(*h.nodes));
-    rc = h.problems.texts == NULL || h.nodes == NULL ? -ENOMEM : ask_all(s, &h);
+    describe_cluster(s, &h); /* the map says whom to ask */
+    rc = h.problems.texts == NULL ? -ENOMEM : ask_all(s, &h);
     if (rc < 0) {
-        h.count = 0;
         cli_health_fini(&h);
         return cli_fail_errno(cli, rc);
     }
@@ -227,10 +242,7 @@ int cli_health_ask(const struct cli *cli, struct cli_session *s, size_t count,
         h.bytes += h.nodes[i].bytes + h.nodes[i].memory.bytes;
         h.damaged += h.nodes[i].damaged;
     }
-    h.has_info = sherd_cluster_describe(s->client, &outcome, &h.info) == 0 && outcome == SHERD_OK;
-    if (outcome == SHERD_DENIED || outcome == SHERD_INCOMPATIBLE) h.refusal = outcome;
-    if (!h.has_info)
-        h.info = (struct sherd_cluster_info){.k = (uint8_t)s->conf.k, .m = (uint8_t)s->conf.m};
+    if (h.has_info) describe_cluster(s, &h); /* the answers may have brought a newer map */
     count_degraded(&h);
     *out = h;
     return 0;
@@ -238,7 +250,7 @@ int cli_health_ask(const struct cli *cli, struct cli_session *s, size_t count,
 
 int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_health *out)
 {
-    int code = cli_health_ask(cli, s, s->conf.node_count, out);
+    int code = cli_health_ask(cli, s, out);
 
     if (code == 0) cli_diagnose(out, s);
     return code;

@@ -9,6 +9,8 @@
 enum { CLI_HEALTH_TIMEOUT_MS = 1000 }; /* for all nodes together */
 
 struct cli_node {
+    struct sherd_node_info
+        info;          /* from the map; without one, from the configuration or the seeds */
     json_t *stats;     /* NULL: it does not answer */
     const char *state; /* "up", "down", "starting", "empty", "learning", "sealing", "full", ... */
     bool is_another;   /* who answers at its endpoint; `stats` is then NULL */
@@ -42,10 +44,11 @@ struct cli_health {
     size_t count;
     struct sherd_cluster_info info;
     bool has_info;     /* else that has only the code, of the file */
-    json_t *keeper;    /* NULL: it does not answer, or there is none */
+    bool has_ids;      /* false if `nodes` are seeds, whose places say nothing of their ids */
+    json_t *keeper;    /* NULL: it does not answer */
     uint64_t degraded; /* partitions with a slot without a voter, or, at least so many, on a node
                           that does not answer */
-    bool is_degraded_known;       /* not with nodes unasked; nor with silent ones and no keeper */
+    bool is_degraded_known;       /* not with silent nodes and no keeper */
     uint64_t silent;              /* nodes */
     struct cli_problems problems; /* none: healthy */
     uint64_t bytes;               /* of all nodes that answer */
@@ -81,22 +84,17 @@ uint64_t cli_keeper_lost(const json_t *keeper);
 /* In how many partitions nodes that are to leave keep their slots, lest values go with them. */
 uint64_t cli_keeper_failed_audits(const json_t *keeper);
 
-/* Where clients look for a node: the map says it, and may differ from the file. */
-const char *cli_health_endpoint(const struct cli_health *h, const struct cli_session *s,
-                                size_t node);
-
 /* Whether the node votes wherever it holds a slot, and lacks nothing. */
 bool cli_node_is_whole(const struct cli_node *node);
 
 /* The same, but for partitions that are lost or pending. */
 bool cli_node_is_settled(const struct cli_node *node);
 
-/* Asks the first `count` nodes and the keeper, and looks for no problems. 0, or an exit code; the
+/* Asks all nodes and the keeper, and looks for no problems. 0, or an exit code; the
  * caller frees with cli_health_fini. */
-int cli_health_ask(const struct cli *cli, struct cli_session *s, size_t count,
-                   struct cli_health *out);
+int cli_health_ask(const struct cli *cli, struct cli_session *s, struct cli_health *out);
 
-/* The same for all nodes of the configuration, with a diagnosis. */
+/* The same with a diagnosis. */
 int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_health *out);
 void cli_health_fini(struct cli_health *h);
 

@@ -62,15 +62,18 @@ static const struct {
         "the configuration does not match the cluster", HELP,
         "Use a configuration file that lists all nodes of the cluster, in the same order as the "
         "servers' files."},
+    [CLI_PROBLEM_NOT_ADDED] = {
+        "this file lists nodes that the cluster does not have", HELP,
+        "To add them, follow 'Add a node' in docs/operations.md. Otherwise remove them from this "
+        "file."},
     [CLI_PROBLEM_UNREACHABLE] = {
         "not all nodes answer", FEWER_SHARDS | HELP,
         "Start each node that does not answer (in a local cluster: 'sherd cluster start'). If "
         "it is running, check its log and the network."},
     [CLI_PROBLEM_MOVED] = {
         "a node has another address in this file", HELP,
-        "If the node has moved, restart the keeper's node with the new file. That node loses "
-        "what it keeps in memory, so first read 'Move a node to another address' in "
-        "docs/operations.md."},
+        "If the node has moved, give the keeper's server the new file and send it SIGHUP; see "
+        "'Move a node to another address' in docs/operations.md."},
     [CLI_PROBLEM_UNCONFIRMED] = {
         "a restarted node is not serving yet", FEWER_SHARDS | HELP,
         "Start the keeper's node and the other nodes, so that they can confirm the store. As a "
@@ -87,13 +90,21 @@ static const struct {
     [CLI_PROBLEM_CLOCK] = {
         "a node's clock is wrong", REFUSALS | HELP,
         "Correct that node's clock, for example with NTP, or stop the node."},
+    [CLI_PROBLEM_NO_CANDIDATE] = {
+        "no server can become the keeper", HELP,
+        "Fix what the nodes report below about etcd or keeper_dir. A server then becomes the "
+        "keeper, the cluster's controller, by itself."},
     [CLI_PROBLEM_KEEPER_UNREACHABLE] = {
         "the keeper does not answer", HELP,
-        "Start the node that runs the keeper, the cluster's controller (its file sets "
-        "keeper_dir). If it is running, check that the keeper's port can be reached."},
+        "Start a node that can run the keeper, the cluster's controller (its file sets etcd or "
+        "keeper_dir). If one is running, check that the keeper's port can be reached."},
+    [CLI_PROBLEM_KEEPER_CHANGES] = {
+        "the keeper does not answer", 0,
+        "If the keeper has failed, another server takes over within seconds. If this lasts, check "
+        "that the keeper's port can be reached from here, and read the servers' logs."},
     [CLI_PROBLEM_KEEPER_FAULT] = {
-        "the keeper cannot write to its disk", HELP,
-        "Free space on the disk that holds keeper_dir, or fix that disk."},
+        "the keeper cannot store its map", HELP,
+        "Free space in etcd or on the disk that holds keeper_dir, or fix that disk."},
     [CLI_PROBLEM_TAKEOVER_WITHOUT_MAP] = {
         "the keeper has lost its map", HELP,
         "Start a node that still has its store. Use --init only if all nodes have lost theirs."},
@@ -102,8 +113,8 @@ static const struct {
         "Start the nodes that are down. Start a node with an empty folder if its store is gone."},
     [CLI_PROBLEM_NOT_REPORTING] = {
         "a node does not report to the keeper", HELP,
-        "Check that the node's file names this keeper, that no firewall blocks the keeper's "
-        "port, and that the node's disk responds."},
+        "Check that no firewall blocks the keeper's port or the other nodes' ports, and that the "
+        "node's disk responds."},
     [CLI_PROBLEM_GETS_NO_MAP] = {
         "a node does not hear the keeper", HELP,
         "Check whether the network between the keeper and that node drops large packets (MTU)."},

@@ -73,12 +73,13 @@ static int ask(const struct cli *cli, struct cli_session *s, struct watch *w)
         const char *why = outcome == SHERD_OK && node.stats != NULL
                               ? "has no cluster map yet; 'sherd status' says why"
                               : "does not answer; is it running?";
+        struct sherd_node_info info = {0};
         int code = check_refusal(cli, s, w);
 
+        sherd_node_describe(s->client, w->node, &info);
         cli_node_fini(&node);
         if (code != 0) return code;
-        return cli_fail(cli, CLI_UNHEALTHY, "node %u (%s) %s", w->node,
-                        s->conf.nodes[w->node].endpoint, why);
+        return cli_fail(cli, CLI_UNHEALTHY, "node %u (%s) %s", w->node, info.endpoint, why);
     }
     snprintf(w->incarnation, sizeof(w->incarnation), "%s", incarnation_of(&node));
     w->asked = node.recover_asked;
@@ -363,6 +364,18 @@ static int recover_node(const struct cli *cli, struct cli_session *s, uint16_t n
     return CLI_OK;
 }
 
+/* The map says which nodes there are. Without one, only a configuration can. */
+static int parse_node(const struct cli *cli, struct cli_session *s, uint16_t *out)
+{
+    bool is_known = cli_session_has_map(s) || s->place.has_conf;
+    size_t count = is_known ? cli_session_node_count(s) : SHERD_NODES_MAX;
+    int64_t number = 0;
+    int code = cli_number(cli, "unknown node: NODE", cli->words[0], 0, (int64_t)count - 1, &number);
+
+    *out = (uint16_t)number;
+    return code;
+}
+
 static int run_recover(struct cli *cli)
 {
     struct cli_session session;
@@ -374,7 +387,7 @@ static int run_recover(struct cli *cli)
         return cli_fail(cli, CLI_USAGE, "NODE is missing: give its number, or --accept-loss");
     code = cli_session_open(cli, 2 * CLI_HEALTH_TIMEOUT_MS, &session);
     if (code != 0) return code;
-    if (cli->count > 0) code = cli_place_node(cli, &session.conf, cli->words[0], &node);
+    if (cli->count > 0) code = parse_node(cli, &session, &node);
     if (code == 0 && cli->options.accept_loss && cli_confirm_is_needed(cli))
         code = confirm_loss(cli, &session);
     if (code == 0 && cli->options.accept_loss) code = accept_loss(cli, &session, &deleted);
@@ -413,6 +426,5 @@ const struct cli_command cli_recover = {
     .options = CLI_TAKES(WATCH) | CLI_TAKES(ACCEPT_LOSS) | CLI_TAKES(YES),
     .words_max = 1,
     .takes_no_ns = true,
-    .needs_conf = true,
     .run = run_recover,
 };

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/cli/admin/keeper_view.h"
 #include "client/cli/admin/space.h"
 #include "client/cli/admin/terminal.h"
 #include "client/cli/admin/verdict.h"
@@ -15,16 +16,17 @@ enum { PAUSE_MS = 200, LINE_EVERY_MS = 2000 };
 enum { SWEEP_SLACK_MS = 700 }; /* the sweep asks twice a second */
 enum { REPAIR_MS = 5000 };     /* by then a node has finished a repair, or calls it overdue */
 
-static json_t *json_of_nodes(const struct cli_health *h, const struct cli_session *s)
+static json_t *json_of_nodes(const struct cli_health *h)
 {
     json_t *list = json_array();
 
-    for (size_t i = 0; i < h->count; i++)
+    for (size_t i = 0; h->has_ids && i < h->count; i++)
         json_array_append_new(
-            list, json_pack("{s:i, s:s, s:s, s:s, s:I, s:I, s:O?}", "id", (int)i, "endpoint",
-                            cli_health_endpoint(h, s, i), "zone", s->conf.nodes[i].zone, "state",
-                            h->nodes[i].state, "lost_forgotten", (json_int_t)h->nodes[i].forgotten,
-                            "lost_kept", (json_int_t)h->nodes[i].kept, "stats", h->nodes[i].stats));
+            list, json_pack("{s:i, s:o, s:o, s:s, s:I, s:I, s:O?}", "id", (int)i, "endpoint",
+                            cli_json_text(h->nodes[i].info.endpoint), "zone",
+                            cli_json_text(h->nodes[i].info.zone), "state", h->nodes[i].state,
+                            "lost_forgotten", (json_int_t)h->nodes[i].forgotten, "lost_kept",
+                            (json_int_t)h->nodes[i].kept, "stats", h->nodes[i].stats));
     return list;
 }
 
@@ -42,8 +44,9 @@ static json_t *json_of_info(const struct cli_health *h, const struct cli_session
     json_t *out;
 
     snprintf(cluster, sizeof(cluster), "%016llx", (unsigned long long)info->cluster);
-    out = json_pack("{s:s, s:s, s:o, s:i, s:i}", "id", cluster, "name", s->conf.cluster, "place",
-                    cli_json_text(place_of(s)), "k", (int)info->k, "m", (int)info->m);
+    out = json_pack("{s:s, s:s?, s:o, s:i, s:i}", "id", cluster, "name",
+                    s->place.has_conf ? s->conf.cluster : NULL, "place", cli_json_text(place_of(s)),
+                    "k", (int)info->k, "m", (int)info->m);
     json_object_update_new(out,
                            json_pack("{s:I, s:I, s:i, s:o, s:i, s:i, s:i, s:i}", "map_version",
                                      (json_int_t)info->map_version, "live_version",
@@ -90,12 +93,13 @@ static void print_json(const struct cli_health *h, const struct cli_session *s)
         "healthy", (int)is_good, "problems", h->problems.texts, "cluster", json_of_info(h, s),
         "bytes_held", (json_int_t)h->bytes, "lost_values_exact", (int)h->losses.is_exact,
         "lost_values", (json_int_t)h->losses.values, "damaged_shards", (json_int_t)h->damaged,
-        "keeper", h->keeper, "nodes", json_of_nodes(h, s), "verdict", json_of_verdict(h),
-        "next_steps", cli_problems_next_steps(&h->problems), "at_quota", json_of_at_quota(h, s)));
+        "keeper", h->keeper, "nodes", json_of_nodes(h), "verdict", json_of_verdict(h), "next_steps",
+        cli_problems_next_steps(&h->problems), "at_quota", json_of_at_quota(h, s)));
 }
 
-static void print_node(const struct cli_node *node, size_t id, const char *endpoint, int width)
+static void print_node(const struct cli_node *node, size_t id, int width)
 {
+    const char *endpoint = node->info.endpoint;
     char size[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT], heard[16] = "-";
 
     if (node->stats == NULL) {
@@ -116,15 +120,15 @@ static void print_node(const struct cli_node *node, size_t id, const char *endpo
                cli_show_size(limit, node->memory.bytes_max));
 }
 
-static void print_nodes(const struct cli_health *h, const struct cli_session *s)
+static void print_nodes(const struct cli_health *h)
 {
     int width = 0;
 
     for (size_t i = 0; i < h->count; i++)
-        width = MAX(width, (int)strlen(cli_health_endpoint(h, s, i)));
+        width = MAX(width, (int)strlen(h->nodes[i].info.endpoint));
     printf("\nnode %-*s state           keys     used of capacity map  heard\n", width, "endpoint");
     for (size_t i = 0; i < h->count; i++)
-        print_node(&h->nodes[i], i, cli_health_endpoint(h, s, i), width);
+        print_node(&h->nodes[i], i, width);
 }
 
 /* Prints the text behind a label. At a terminal, it is wrapped at spaces and indented. */
@@ -172,10 +176,11 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
 
     print_verdict(h);
     cli_warnings_print(h, s);
-    printf("\ncluster %s (%s)\ncode %u+%u, keeper %s; %s held by all nodes\n", s->conf.cluster,
-           place_of(s), info->k, info->m,
-           s->conf.keeper[0] == '\0' ? "none" : (h->keeper != NULL ? "answers" : "does not answer"),
-           cli_show_size(size, h->bytes));
+    printf("\ncluster %s%s(%s)\n", s->conf.cluster, s->place.has_conf ? " " : "", place_of(s));
+    if (!h->has_ids) return; /* seeds without a map tell nothing more */
+    printf("code %u+%u, keeper %s; %s held by all nodes\n", info->k, info->m,
+           h->keeper != NULL ? "answers" : "does not answer", cli_show_size(size, h->bytes));
+    cli_keeper_view_print(h);
     puts(cli_session_credential(s) != NULL ? "secure: connections are encrypted, and need a key"
                                            : "not secure: connections need no key");
     if (h->is_degraded_known)
@@ -185,7 +190,7 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
             "partitions %u: %s degraded, %u learning, %u unclean, %u lost; map %llu, live %llu\n",
             info->partitions, degraded, info->learning, info->unclean, info->lost,
             (unsigned long long)info->map_version, (unsigned long long)cli_health_live(h));
-    print_nodes(h, s);
+    print_nodes(h);
     for (size_t i = 0; i < h->count; i++)
         cli_warnings_print_damage(&h->nodes[i], i);
 }
@@ -214,9 +219,6 @@ static void show_progress(struct cli_bar *bar, const struct cli_health *h)
 static int read_patiently(const struct cli *cli, struct cli_session *s, struct cli_health *h)
 {
     uint64_t began_ms = cli_now_ms(), wait_ms = cli->options.wait_s * 1000;
-    uint64_t sweep_ms = SHERD_SWEEP_AFTER_MS +
-                        (uint64_t)(s->conf.k + s->conf.m) * SHERD_SWEEP_PER_SLOT_MS +
-                        SWEEP_SLACK_MS;
     uint64_t troubled_ms = 0; /* when there was another problem last */
     struct cli_bar bar;
     int code;
@@ -227,6 +229,9 @@ static int read_patiently(const struct cli *cli, struct cli_session *s, struct c
         code = cli_health_read(cli, s, h);
         if (code != 0 || h->refusal != SHERD_OK) break;
         if (!h->is_otherwise_good) troubled_ms = passed_ms;
+        uint64_t sweep_ms = SHERD_SWEEP_AFTER_MS +
+                            (uint64_t)(h->info.k + h->info.m) * SHERD_SWEEP_PER_SLOT_MS +
+                            SWEEP_SLACK_MS;
         bool is_patient =
             h->is_otherwise_good && ((h->undecided > 0 && passed_ms < troubled_ms + sweep_ms) ||
                                      (h->new_repairs > 0 && passed_ms < troubled_ms + REPAIR_MS));
@@ -277,6 +282,9 @@ const struct cli_command cli_status = {
             "as ? (--json: null). If LOST values cannot be counted within a second, their number\n"
             "is an estimate (\"about\"; .lost_values_exact is false).\n"
             "\n"
+            "It names the keeper's node, and warns if no other server could take over (--json:\n"
+            ".keeper.node, .keeper.backend, .keeper.can_fail_over).\n"
+            "\n"
             "Warnings and reports of repaired damage do not change the exit code.\n"
             "docs/operations.md explains them, the figures and the states of a node.\n"
             "\n"
@@ -284,6 +292,5 @@ const struct cli_command cli_status = {
             "  sherd status --wait 60\n"
             "  sherd status --json | jq '.nodes[].stats.counters.refused'\n",
     .options = CLI_TAKES(WAIT),
-    .needs_conf = true,
     .run = run_status,
 };

@@ -1,7 +1,6 @@
 /* top.c - `sherd top`: asks the nodes at intervals, and shows each snapshot. */
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/param.h>
 
 #include "client/cli/admin/snapshot.h"
 #include "client/cli/admin/terminal.h"
@@ -15,7 +14,6 @@ struct top {
     struct cli_session session;
     struct cli_terminal *terminal; /* NULL: snapshots are printed one after the other */
     uint64_t interval_ms;
-    size_t node_count;
     json_t *history, *snapshot;
 };
 
@@ -25,28 +23,24 @@ static int fail(struct top *top, enum sherd_outcome outcome)
     return cli_fail_outcome(top->cli, (struct sherd_bytes){"", 0}, outcome);
 }
 
-/* The nodes come from the cluster's map, so that a credential or --seeds is enough. */
-static int count_nodes(struct top *top)
+static int await_map(struct top *top)
 {
     struct sherd_cluster_info info;
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
     int rc = sherd_cluster_describe(top->session.client, &outcome, &info);
 
     if (rc < 0) return cli_fail_errno(top->cli, rc);
-    if (outcome != SHERD_OK) return fail(top, outcome);
-    top->node_count = info.node_count;
-    return 0;
+    return outcome != SHERD_OK ? fail(top, outcome) : 0;
 }
 
 static int sample(struct top *top)
 {
     struct cli_health health;
-    int code = cli_health_ask(top->cli, &top->session, top->node_count, &health);
+    int code = cli_health_ask(top->cli, &top->session, &health);
 
     if (code != 0) return code;
     json_decref(top->snapshot);
     top->snapshot = cli_snapshot_take(top->history, &health);
-    top->node_count = MAX(top->node_count, health.info.node_count);
     if (health.refusal != SHERD_OK) code = fail(top, health.refusal);
     cli_health_fini(&health);
     return code == 0 && top->snapshot == NULL ? cli_fail_errno(top->cli, -ENOMEM) : code;
@@ -113,7 +107,7 @@ static int run_session(struct top *top)
 
     if (code != 0) return code;
     top->history = json_array();
-    code = count_nodes(top);
+    code = await_map(top);
     if (code == 0) code = follow(top);
     if (top->terminal != NULL) cli_terminal_restore(top->terminal);
     json_decref(top->snapshot);

@@ -2,13 +2,11 @@
 
 #define ANSWER(word, text) ((struct cli_answer){word, text})
 
-static bool has_unasked_nodes(const struct cli_health *h) { return h->info.node_count > h->count; }
-
 static struct cli_answer judge_data(const struct cli_health *h, unsigned effects)
 {
     if (effects & CLI_EFFECT_LOSS)
         return ANSWER("lost", "Some is lost, unless the missing shards come back.");
-    if (!h->has_info || has_unasked_nodes(h) || h->possible_outage.unreadable > 0)
+    if (!h->has_info || h->possible_outage.unreadable > 0)
         return ANSWER("unknown", "Unknown. It depends on nodes that are missing or not serving.");
     if (effects & CLI_EFFECT_RISK)
         return ANSWER("at_risk", "At risk. Some values may not survive one more failure.");
@@ -22,7 +20,6 @@ static struct cli_answer judge_service(const struct cli_health *h, unsigned fail
 {
     failing += h->info.lost;
     if (!h->has_info) return ANSWER("fail", "Fail.");
-    if (has_unasked_nodes(h)) return ANSWER("unknown", "Unknown. Not all nodes were asked.");
     if (failing >= h->info.partitions) return ANSWER("fail", "Fail.");
     if (failing > 0) return ANSWER("some_fail", "Fail for some keys.");
     if (may_fail) return ANSWER("may_fail", "May fail, because not all nodes accept them.");
@@ -33,7 +30,7 @@ static const char *level_of(const struct cli_health *h, unsigned effects)
 {
     if (cli_health_is_good(h)) return "healthy";
     if (effects & CLI_EFFECT_LOSS) return "data_lost";
-    if (!h->has_info || (h->outage.unwritable > 0 && !has_unasked_nodes(h))) return "unavailable";
+    if (!h->has_info || h->outage.unwritable > 0) return "unavailable";
     return effects & CLI_EFFECT_NEEDS_HELP ? "needs_action" : "recovering";
 }
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "client/cli/admin/keeper_view.h"
 #include "client/cli/admin/space.h"
 #include "client/cli/probe.h"
 
@@ -10,7 +11,7 @@ enum { KEY_SHOWN_MAX = 80 };
 bool cli_warnings_is_exposed(const struct cli_health *h, const struct cli_session *s)
 {
     for (size_t i = 0; i < h->count && cli_session_credential(s) == NULL; i++)
-        if (h->nodes[i].stats != NULL && !cli_probe_is_loopback(cli_health_endpoint(h, s, i)))
+        if (h->nodes[i].stats != NULL && !cli_probe_is_loopback(h->nodes[i].info.endpoint))
             return true;
     return false;
 }
@@ -149,6 +150,7 @@ static void print_quotas(const struct cli_health *h, const struct cli_session *s
 
 void cli_warnings_print(const struct cli_health *h, const struct cli_session *s)
 {
+    cli_keeper_view_print_warnings(h);
     print_crowded_zones(h);
     print_mixed_stores(h);
     print_deleted_stores(h);

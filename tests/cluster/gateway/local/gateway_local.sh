@@ -30,11 +30,7 @@ expect 0 redis get nut
 prints almond
 expect 0 sherd ns list --seeds "$seeds"
 prints default
-for command in status "recover 1" "ns create other" "ns drop other"; do
-    # shellcheck disable=SC2086 # a list of words
-    expect 2 sherd $command --seeds "$seeds"
-    says "give --conf FILE instead of --seeds"
-done
+expect 0 sherd status --seeds "$seeds" --wait 60
 expect 2 sherd cluster list --seeds "$seeds"
 says "local clusters only"
 expect 2 sherd get nut --seeds "$seeds" --dir "$cluster"
