@@ -75,6 +75,11 @@
       "Other nodes that this node has not reached for 3 seconds.") \
     X(KEEPER_REACHABLE, gauge, "sherd_keeper_reachable", "", \
       "1 if this node has heard the keeper in the last 3 seconds.") \
+    X(IS_KEEPER, gauge, "sherd_is_keeper", "", "1 if this server is the keeper.") \
+    X(KEEPER_CHANGES, counter, "sherd_keeper_changes_total", "", \
+      "How often this server has seen a new keeper take over. Only candidates see that.") \
+    X(LEASE_REACHABLE, gauge, "sherd_lease_reachable", "backend", \
+      "1 if this server can use the keeper's lease and state. Absent unless it is a candidate.") \
     X(MAP_VERSION, gauge, "sherd_map_version", "", "The version of this node's cluster map.") \
     X(CLOCK_SKEW, gauge, "sherd_clock_skew_seconds", "", \
       "How far this node's clock is ahead of the cluster's time. Negative if it is behind.") \
@@ -93,6 +98,8 @@
     X(KEEPER_NODES, gauge, "sherd_keeper_nodes", "state", "Nodes of the cluster, by state.") \
     X(KEEPER_NODE_UP, gauge, "sherd_keeper_node_up", "node,endpoint", \
       "1 if the keeper hears the node.") \
+    X(KEEPER_CANDIDATES, gauge, "sherd_keeper_candidates", "", \
+      "Running servers that can be the keeper, this one included.") \
     X(KEEPER_PARTITIONS, gauge, "sherd_keeper_partitions", "", "Partitions of the cluster.") \
     X(KEEPER_PARTITIONS_IN, gauge, "sherd_keeper_partitions_in_state", "state", \
       "Partitions by state. One partition can be in several states.") \

@@ -20,6 +20,7 @@ struct source {
 
 struct sherd_monitor {
     struct sherd_metrics_listener *listener;
+    int self;
     pthread_mutex_t lock; /* for the members below; only attach and detach compete for it */
     struct sherd_vitals vitals;
     struct source node, keeper;
@@ -59,6 +60,32 @@ static void add_background(struct sherd_metrics *m, const struct sherd_vitals *v
                            (double)((int64_t)sherd_clock_wall_ms_now() - cluster_ms) / 1000);
 }
 
+/* Returns whether this server is the keeper. */
+static bool add_lease(struct sherd_metrics *m, const struct sherd_monitor *monitor)
+{
+    struct sherd_keeper_news news;
+    bool is_keeper;
+
+    sherd_keeper_post_get(&monitor->vitals.signals->keeper, &news);
+    is_keeper = news.term != 0 && news.node == monitor->self && news.endpoint[0] != '\0';
+    sherd_metrics_add(m, SHERD_METRIC_IS_KEEPER, NULL, is_keeper);
+    sherd_metrics_add(m, SHERD_METRIC_KEEPER_CHANGES, NULL,
+                      monitor->vitals.progress->keeper_changes);
+    if (news.backend != SHERD_BACKEND_NONE)
+        sherd_metrics_add(m, SHERD_METRIC_LEASE_REACHABLE,
+                          SHERD_LABELS(news.backend == SHERD_BACKEND_ETCD ? "etcd" : "folder"),
+                          news.problem[0] == '\0');
+    return is_keeper;
+}
+
+/* The numbers of a keeper that was deposed must not be repeated. */
+static void drop_stats(struct source *source)
+{
+    json_decref(source->stats);
+    source->stats = NULL;
+    if (source->bulletin) sherd_bulletin_post(source->bulletin, NULL);
+}
+
 static void collect(void *context, struct sherd_metrics *out)
 {
     struct sherd_monitor *monitor = context;
@@ -66,9 +93,13 @@ static void collect(void *context, struct sherd_metrics *out)
 
     pthread_mutex_lock(&monitor->lock);
     ask(&monitor->node);
-    ask(&monitor->keeper);
+    if (monitor->vitals.signals && add_lease(out, monitor)) {
+        ask(&monitor->keeper);
+        receive(&monitor->keeper, until_us);
+    } else {
+        drop_stats(&monitor->keeper);
+    }
     receive(&monitor->node, until_us);
-    receive(&monitor->keeper, until_us);
     if (monitor->node.stats) sherd_samples_of_node(out, monitor->node.stats);
     if (monitor->keeper.stats) sherd_samples_of_keeper(out, monitor->keeper.stats);
     if (monitor->vitals.progress) add_background(out, &monitor->vitals);
@@ -105,6 +136,7 @@ int sherd_monitor_open(const struct sherd_conf *conf, const char *version,
         log_error("no memory left");
         return -ENOMEM;
     }
+    monitor->self = conf->self;
     pthread_mutex_init(&monitor->lock, NULL);
     rc = sherd_metrics_listener_open(&config, &monitor->listener);
     if (rc < 0)
@@ -135,9 +167,8 @@ void sherd_monitor_attach(struct sherd_monitor *monitor, const struct sherd_prog
 
 static void forget(struct source *source)
 {
-    json_decref(source->stats);
-    if (source->bulletin) sherd_bulletin_post(source->bulletin, NULL);
-    *source = (struct source){0};
+    drop_stats(source);
+    source->bulletin = NULL;
 }
 
 void sherd_monitor_detach(struct sherd_monitor *monitor)

@@ -17,7 +17,8 @@ int sherd_monitor_open(const struct sherd_conf *conf, const char *version,
                        struct sherd_monitor **out);
 void sherd_monitor_close(struct sherd_monitor *monitor);
 
-/* Says that the service is about to run. `keeper` is NULL unless this node carries the keeper.
+/* Says that the service is about to run. `keeper` is asked only while signals->keeper names
+ * this node, and may be NULL.
  * The arguments must live until sherd_monitor_detach(), which waits for a running scrape. */
 void sherd_monitor_attach(struct sherd_monitor *monitor, const struct sherd_progress *progress,
                           struct sherd_signals *signals, struct sherd_bulletin *keeper);

@@ -64,13 +64,19 @@ static uint64_t serial_to_tell(const struct sherd_heartbeat *h)
     return h->is_heard ? atomic_load(&h->signals->serial) : h->opened;
 }
 
-/* The keeper counts this node as a candidate if both see the same lease. */
-static uint64_t lease_term_to_tell(const struct sherd_heartbeat *h)
+/* The keeper counts this node as a candidate if both see the same lease, so it is told at once. */
+static void watch_lease(struct sherd_heartbeat *h)
 {
     struct sherd_keeper_news news;
+    uint64_t told;
 
     sherd_keeper_post_get(&h->signals->keeper, &news);
-    return news.backend != SHERD_BACKEND_NONE && news.problem[0] == '\0' ? news.term : 0;
+    told = news.problem[0] == '\0' ? news.term : 0;
+    if (h->sealed->report.lease_term != told) h->sealed->urgent = true;
+    h->sealed->report.lease_term = told;
+    if (news.term == 0 || news.term == h->lease_term) return;
+    if (h->lease_term != 0) atomic_fetch_add(&h->progress->keeper_changes, 1);
+    h->lease_term = news.term;
 }
 
 static void on_reported(void *context, const struct sherd_answer *answer)
@@ -108,7 +114,6 @@ static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)
 
     h->sealed->report.is_sealing = h->sealed->next != NULL;
     h->sealed->report.serial = serial_to_tell(h);
-    h->sealed->report.lease_term = lease_term_to_tell(h);
     h->sealed->report.refuses = atomic_load(&h->signals->refuses);
     h->sealed->report.is_full = t->now_ms < atomic_load(&h->signals->full_until_ms);
     h->sealed->report.pressed_tiers = atomic_load(&h->signals->pressed_tiers);
@@ -199,6 +204,7 @@ uint32_t sherd_heartbeat_turn(struct sherd_heartbeat *h, const struct sherd_turn
 
     watch_service(h, t->now_ms - h->now_ms);
     h->now_ms = t->now_ms;
+    watch_lease(h);
     if (is_stuck(h)) return wait_ms;
     if (h->sent_ms == 0) h->ask_ms = t->now_ms + ASK_FIRST_MS;
     if (h->is_map_wanted) show_map(h, t);

@@ -28,6 +28,7 @@ struct sherd_heartbeat {
     uint64_t ticks;          /* of the service, when last looked at */
     uint64_t stuck_ms;       /* so long they have not changed */
     uint64_t opened;         /* the serial of the store at the start */
+    uint64_t lease_term;     /* the last one that was seen to be held */
     bool is_heard;           /* the keeper has named a serial */
     bool reporting;          /* a report is not answered yet */
     bool is_refused;         /* the last one was */

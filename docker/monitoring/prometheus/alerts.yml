@@ -17,7 +17,32 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No node reaches the keeper, so no node is marked out or rebuilt.
-          next_step: Start the keeper's server. Reads and writes go on meanwhile.
+          next_step: Run 'sherd status', which says why. Reads and writes go on meanwhile.
+
+      - alert: SherdKeeperCannotFailOver
+        expr: max by (job) (sherd_keeper_candidates) < 2
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: No other server can take over from the keeper.
+          next_step: Run 'sherd status', and do what its warning says.
+
+      - alert: SherdLeaseUnreachable
+        expr: sherd_lease_reachable == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The server at {{ $labels.instance }} cannot use the keeper's {{ $labels.backend }}.
+          next_step: Run 'sherd status', which shows the server's error.
+
+      - alert: SherdKeeperFlapping
+        expr: max by (job) (increase(sherd_keeper_changes_total[15m])) > 5
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The keeper changes again and again.
+          next_step: Read the servers' logs, and check the latency of etcd or of keeper_dir.
 
       - alert: SherdDegraded
         expr: max by (job) (sherd_partitions_degraded) > 0

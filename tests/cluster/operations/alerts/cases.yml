@@ -14,6 +14,12 @@ tests:
         values: 1x30
       - series: sherd_keeper_reachable{job="sherd", instance="a"}
         values: 1x30
+      - series: sherd_keeper_candidates{job="sherd", instance="a"}
+        values: 2x30
+      - series: sherd_lease_reachable{job="sherd", instance="a", backend="etcd"}
+        values: 1x30
+      - series: sherd_keeper_changes_total{job="sherd", instance="a"}
+        values: 0x10 1x20
       - series: sherd_partitions_degraded{job="sherd", instance="a"}
         values: 0x30
       - series: sherd_partitions_lost{job="sherd", instance="a"}
@@ -127,6 +133,23 @@ tests:
           - {labels: '{alertname="SherdNodeDown"}', value: 1}
           - {labels: '{alertname="SherdKeeperDown"}', value: 1}
           - {labels: '{alertname="SherdDegraded"}', value: 1}
+
+  - name: etcd is failing
+    interval: 1m
+    input_series:
+      - series: sherd_keeper_candidates{job="sherd", instance="a"}
+        values: 1x30
+      - series: sherd_lease_reachable{job="sherd", instance="b", backend="etcd"}
+        values: 0x30
+      - series: sherd_keeper_changes_total{job="sherd", instance="a"}
+        values: 0+1x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="SherdKeeperCannotFailOver"}', value: 1}
+          - {labels: '{alertname="SherdLeaseUnreachable"}', value: 1}
+          - {labels: '{alertname="SherdKeeperFlapping"}', value: 1}
 
   - name: losses
     interval: 1m

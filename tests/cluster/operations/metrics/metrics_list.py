@@ -13,7 +13,7 @@ import sys
 PAGE = pathlib.Path("docs/monitoring.md")
 HEADING = "## List of metrics\n"
 GROUPS = {"PROCESS": "Servers and gateways", "SERVER": "Servers",
-          "KEEPER": "The server that carries the keeper", "GATEWAY": "Gateways"}
+          "KEEPER": "The server that is the keeper", "GATEWAY": "Gateways"}
 
 
 def table(compiler, group):

@@ -61,6 +61,13 @@ class Server(unittest.TestCase):
             self.until(lambda: health(node), [200, 200, 200])
         self.until(lambda: total("sherd_partitions_degraded "), 0)
 
+    def keeper(self, nodes=range(len(NODES))):
+        """Waits until exactly one of the nodes is the keeper, and returns it."""
+        def keepers():
+            return [node for node in nodes if samples(node, "sherd_is_keeper ") == [1]]
+        self.until(lambda: len(keepers()), 1)
+        return keepers()[0]
+
     def test_1_counts(self):
         self.until_protected()
         for i in range(VALUES):
@@ -73,8 +80,11 @@ class Server(unittest.TestCase):
                          total("sherd_operations_total"))
         stored = total("sherd_namespace_stored_bytes") / (VALUES * len(VALUE))
         self.assertAlmostEqual(stored, 1, delta=0.01)
-        self.assertEqual(samples(0, 'sherd_keeper_nodes{state="up"}'), [4])
-        self.assertEqual(samples(1, "sherd_keeper_nodes"), [])
+        keeper = self.keeper()
+        self.assertEqual(samples(keeper, 'sherd_keeper_nodes{state="up"}'), [4])
+        self.assertEqual(samples((keeper + 1) % 4, "sherd_keeper_nodes"), [])
+        self.until(lambda: samples(keeper, "sherd_keeper_candidates "), [4])
+        self.assertEqual(total('sherd_lease_reachable{backend="folder"}'), 4)
         self.assertAlmostEqual(samples(1, "sherd_clock_skew_seconds")[0], 7, delta=2)
         self.assertAlmostEqual(samples(2, "sherd_clock_skew_seconds")[0], 0, delta=2)
 
@@ -109,11 +119,21 @@ class Server(unittest.TestCase):
         self.until(lambda: samples(3, "sherd_rebuilt_keys_total"), [VALUES])
         self.until_protected()
 
-    def test_5_stopped_keeper(self):
-        partitions = samples(0, "sherd_keeper_partitions ")
+    def test_5_failover(self):
+        old = self.keeper()
+        others = [node for node in range(len(NODES)) if node != old]
+        partitions = samples(old, "sherd_keeper_partitions ")
+        changes = samples(others[0], "sherd_keeper_changes_total ")[0]
+        cluster("kill", old)
+        new = self.keeper(others)
+        self.until(lambda: samples(new, "sherd_keeper_candidates "), [3])
+        self.until(lambda: samples(others[0], "sherd_keeper_changes_total ")[0] > changes, True)
+        cluster("start", old)
+        self.until_protected()
+        self.assertEqual(samples(old, "sherd_keeper_partitions "), [])
         cluster("kill", 0)
         self.until(lambda: samples(1, "sherd_partitions_degraded "), partitions)
-        self.until(lambda: samples(1, "sherd_keeper_reachable "), [0])
+        self.until(lambda: samples(1, "sherd_keeper_reachable "), [1])
         self.assertEqual(health(1), [200, 200, 200])
 
     def test_6_no_quorum_and_a_start_that_waits(self):

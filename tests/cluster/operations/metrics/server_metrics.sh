@@ -1,5 +1,5 @@
 #!/bin/sh
-# The servers' /metrics and health paths, through a start, a rebuild and a stopped keeper.
+# The servers' /metrics and health paths, through a start, a rebuild and a failover.
 . tests/cluster/harness/lib.sh
 
 command -v promtool >/dev/null || { echo "promtool is not installed"; exit 77; }

@@ -101,6 +101,35 @@ static void the_report_is_what_was_sealed(void **state)
     assert_false(w->sealed.urgent);
 }
 
+/* Posts the lease, and returns the term that the next report names. */
+static uint64_t term_told(struct world *w, struct sherd_keeper_news news)
+{
+    struct sherd_report r;
+
+    sherd_keeper_post_set(&w->signals.keeper, &news);
+    w->turn.now_ms += 10;
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+
+    struct fake_call *call = fake_call(w->engine, SHERD_HEARTBEAT);
+    assert_non_null(call);
+    assert_int_equal(sherd_report_decode(call->request.body, &r), 0);
+    fake_answer_kind(call, SHERD_HEARD);
+    return r.lease_term;
+}
+
+static void a_change_of_the_lease_is_told_at_once_and_counted(void **state)
+{
+    struct world *w = *state;
+
+    assert_int_equal(term_told(w, (struct sherd_keeper_news){.term = 7}), 7);
+    assert_int_equal(term_told(w, (struct sherd_keeper_news){.problem = "no etcd"}), 0);
+    assert_int_equal(term_told(w, (struct sherd_keeper_news){.term = 7}), 7);
+    assert_int_equal(w->progress.keeper_changes, 0);
+    assert_int_equal(term_told(w, (struct sherd_keeper_news){.term = 3}), 3);
+    assert_int_equal(w->progress.keeper_changes, 1);
+    assert_int_equal(term_told(w, (struct sherd_keeper_news){.term = 3, .problem = "foreign"}), 0);
+}
+
 static void an_unanswered_report_is_followed_by_another(void **state)
 {
     struct world *w = *state;
@@ -398,6 +427,7 @@ int main(void)
 #define CASE(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         CASE(the_report_is_what_was_sealed),
+        CASE(a_change_of_the_lease_is_told_at_once_and_counted),
         CASE(an_unanswered_report_is_followed_by_another),
         CASE(news_stay_news_while_the_keeper_is_gone),
         CASE(a_seal_is_reported_at_once),
