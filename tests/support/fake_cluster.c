@@ -304,7 +304,7 @@ static bool is_denied(const struct fake_turn *t, const struct sherd_request *r)
 
 static void serve(struct fake_turn *t, struct sherd_request *r)
 {
-    static struct sherd_answer a;
+    static _Thread_local struct sherd_answer a; /* a test may run two clusters */
     static uint8_t map[1 << 20];
 
     memset(&a, 0, sizeof(a));
@@ -330,6 +330,12 @@ static void serve(struct fake_turn *t, struct sherd_request *r)
     case SHERD_STATS:
         a.kind = SHERD_STATS_ARE;
         a.body = (struct sherd_bytes){"{}", 2};
+        break;
+    case SHERD_FIND_KEEPER:
+        t->c->keeper_questions++;
+        a.kind = SHERD_RESULT;
+        a.body.data = t->c->keepers[t->index];
+        a.body.size = a.body.data ? strlen(a.body.data) : 0;
         break;
     case SHERD_USAGE: return;
     case SHERD_LEASE:

@@ -63,6 +63,8 @@ struct fake_cluster {
     _Atomic int64_t ahead_ms[FAKE_NODES_MAX]; /* of each node's clock; negative: behind */
     atomic_uint collections;                  /* rounds of garbage collection, say the fences */
     atomic_bool keeps_collecting;             /* each request for a key adds one of those */
+    _Atomic(const char *) keepers[FAKE_NODES_MAX]; /* that each node names; NULL: none */
+    atomic_uint keeper_questions;
     atomic_bool stop;
     pthread_t thread;
     struct fake_node *nodes[FAKE_NODES_MAX];

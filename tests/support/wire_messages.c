@@ -19,17 +19,23 @@ const uint8_t wire_request_kinds[WIRE_REQUEST_KINDS] = {
     SHERD_FORGET,      SHERD_INSERT,    SHERD_LIST,   SHERD_PING,    SHERD_GET_MAP,
     SHERD_SEAL,        SHERD_LIVE,      SHERD_STATS,  SHERD_RECOVER, SHERD_HEARTBEAT,
     SHERD_ACCEPT_LOSS, SHERD_NAMESPACE, SHERD_SHED,   SHERD_RESERVE, SHERD_STARTING,
-    SHERD_DISCARD,     SHERD_USAGE,     SHERD_RECALL, SHERD_QUEUE,
+    SHERD_DISCARD,     SHERD_USAGE,     SHERD_RECALL, SHERD_QUEUE,   SHERD_FIND_KEEPER,
+    SHERD_CONFIGURE,   SHERD_MIGRATE,   SHERD_RAFT,
 };
 
 const uint8_t wire_answer_kinds[WIRE_ANSWER_KINDS] = {
-    SHERD_ACK,       SHERD_NACK,  SHERD_PROMISED, SHERD_STATE, SHERD_ABORTED,
-    SHERD_STALE,     SHERD_PAGE,  SHERD_PONG,     SHERD_MAP,   SHERD_SEALED,
-    SHERD_STATS_ARE, SHERD_HEARD, SHERD_RECALLED,
+    SHERD_ACK,       SHERD_NACK,  SHERD_PROMISED, SHERD_STATE,  SHERD_ABORTED,
+    SHERD_STALE,     SHERD_PAGE,  SHERD_PONG,     SHERD_MAP,    SHERD_SEALED,
+    SHERD_STATS_ARE, SHERD_HEARD, SHERD_RECALLED, SHERD_RESULT,
 };
 
 uint8_t wire_pool[WIRE_POOL_BYTES];
 uint8_t wire_buffer[WIRE_BUFFER_BYTES];
+
+bool wire_is_request(uint8_t kind)
+{
+    return memchr(wire_request_kinds, kind, sizeof(wire_request_kinds)) != NULL;
+}
 
 /* Random records */
 
@@ -154,6 +160,8 @@ static struct sherd_bytes random_usage(void)
 struct sherd_request wire_random_request(uint8_t kind, bool small)
 {
     struct sherd_request r = {.id = wire_random(), .kind = kind, .shard_frame = -1};
+    bool is_change = kind == SHERD_ACCEPT_LOSS || kind == SHERD_NAMESPACE ||
+                     kind == SHERD_CONFIGURE || kind == SHERD_MIGRATE;
 
     r.flags = (uint8_t)wire_below(256);
     r.slot = (uint8_t)wire_below(SHERD_SLOTS_MAX);
@@ -163,11 +171,13 @@ struct sherd_request wire_random_request(uint8_t kind, bool small)
         fill_keyed(&r, small);
     if (kind == SHERD_LIST) fill_list(&r, small);
     if (kind == SHERD_LIVE || kind == SHERD_RESERVE || kind == SHERD_QUEUE ||
-        kind == SHERD_STARTING || kind == SHERD_ACCEPT_LOSS || kind == SHERD_NAMESPACE)
+        kind == SHERD_STARTING || is_change)
         r.since = wire_random();
-    if (kind == SHERD_ACCEPT_LOSS || kind == SHERD_NAMESPACE) r.epoch = (uint32_t)wire_random();
-    if (kind == SHERD_SEAL || kind == SHERD_HEARTBEAT || kind == SHERD_NAMESPACE)
+    if (is_change) r.epoch = (uint32_t)wire_random();
+    if (kind == SHERD_SEAL || kind == SHERD_HEARTBEAT || kind == SHERD_NAMESPACE ||
+        kind == SHERD_CONFIGURE || kind == SHERD_RAFT)
         r.body = wire_random_bytes(wire_below(200));
+    if (kind == SHERD_RAFT) r.key = wire_random_key(small);
     if (kind == SHERD_USAGE) r.body = random_usage();
     return r;
 }
@@ -188,7 +198,7 @@ struct sherd_answer wire_random_answer(uint8_t kind, bool small)
     for (uint8_t i = 0; i < a.entry_count; i++)
         a.entries[i] = wire_random_entry(small);
     if (kind == SHERD_PAGE || kind == SHERD_MAP || kind == SHERD_STATS_ARE || kind == SHERD_HEARD ||
-        kind == SHERD_PONG)
+        kind == SHERD_PONG || kind == SHERD_RESULT)
         a.body = wire_random_bytes(wire_below(200));
     return a;
 }
@@ -270,7 +280,7 @@ uint8_t wire_kind(size_t i)
 
 struct wire_message wire_one_record(uint8_t kind)
 {
-    bool is_request = kind < SHERD_ACK;
+    bool is_request = wire_is_request(kind);
     struct wire_message m;
 
     wire_begin(&m, is_request ? SHERD_REQUESTS : SHERD_ANSWERS, 1);

@@ -8,8 +8,8 @@
 #include "coord/wire/wire.h"
 
 enum {
-    WIRE_REQUEST_KINDS = 24,
-    WIRE_ANSWER_KINDS = 13,
+    WIRE_REQUEST_KINDS = 28,
+    WIRE_ANSWER_KINDS = 14,
     WIRE_KINDS = WIRE_REQUEST_KINDS + WIRE_ANSWER_KINDS,
     WIRE_FRAMES_MAX = 256,
     WIRE_POOL_BYTES = 64 << 10,
@@ -41,6 +41,7 @@ struct sherd_request wire_random_request(uint8_t kind, bool small);
 struct sherd_answer wire_random_answer(uint8_t kind, bool small);
 
 uint8_t wire_kind(size_t i); /* i < WIRE_KINDS: requests, then answers */
+bool wire_is_request(uint8_t kind);
 
 void wire_begin(struct wire_message *m, uint8_t type, uint32_t count);
 void wire_send_request(struct wire_message *m, const struct sherd_request *r);

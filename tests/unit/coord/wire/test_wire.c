@@ -231,7 +231,7 @@ static void nothing_is_written_without_room(void **state)
     (void)state;
     for (size_t i = 0; i < WIRE_KINDS; i++) {
         static struct sherd_answer a;
-        bool is_request = wire_kind(i) < SHERD_ACK;
+        bool is_request = wire_is_request(wire_kind(i));
         struct sherd_request r = wire_random_request(SHERD_PING, true);
         if (is_request) r = wire_random_request(wire_kind(i), true);
         if (!is_request) a = wire_random_answer(wire_kind(i), true);

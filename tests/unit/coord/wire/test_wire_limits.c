@@ -123,11 +123,11 @@ static struct wire_message plain_record(uint8_t kind)
     struct sherd_request r = {.kind = kind, .ballot = e.ballot, .version = e.version};
     struct wire_message m;
 
-    wire_begin(&m, kind < SHERD_ACK ? SHERD_REQUESTS : SHERD_ANSWERS, 1);
+    wire_begin(&m, wire_is_request(kind) ? SHERD_REQUESTS : SHERD_ANSWERS, 1);
     if (kind != SHERD_LIST) r.key = (struct sherd_bytes){"k", 1};
     r.shard = e.shard;
-    if (kind < SHERD_ACK) wire_send_request(&m, &r);
-    if (kind >= SHERD_ACK) wire_send_answer(&m, &a);
+    if (wire_is_request(kind)) wire_send_request(&m, &r);
+    if (!wire_is_request(kind)) wire_send_answer(&m, &a);
     return m;
 }
 
