@@ -130,7 +130,6 @@ struct cli_command {
     const char *help;       /* examples, and what the usage line cannot say */
     cli_option_set options; /* CLI_TAKES() of what it takes besides the global ones */
     bool takes_no_ns;       /* -n would be ignored, and may have been meant as --name */
-    bool needs_conf;        /* --seeds tells neither the keeper nor which nodes there should be */
     bool only_reads;        /* values: its reports need not say that nothing changed */
     int words_min, words_max;
     int (*run)(struct cli *cli);

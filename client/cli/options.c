@@ -419,10 +419,6 @@ int cli_options_check(const struct cli *cli)
         return cli_fail(cli, CLI_USAGE, "--conf must not be empty");
     if (cli->options.credential != NULL && cli->options.credential[0] == '\0')
         return cli_fail(cli, CLI_USAGE, "--credential must not be empty");
-    if (cli->options.seeds != NULL && cli->command->needs_conf)
-        return cli_fail(cli, CLI_USAGE,
-                        "needs the cluster's configuration, which names the keeper and all nodes: "
-                        "give --conf FILE instead of --seeds");
     return 0;
 }
 

@@ -349,7 +349,7 @@ void sherd_watch_end(struct sherd_watch *w) { free(w); }
 int sherd_node_stats(struct sherd_client *c, uint16_t node, enum sherd_outcome *outcome,
                      char **json)
 {
-    SHERD_ASSERT(c != NULL && (node < 6 || node == SHERD_KEEPER));
+    SHERD_ASSERT(c != NULL && (node < SHERD_NODES_MAX || node == SHERD_KEEPER));
     *outcome = cli_world_outcome();
     if (*outcome == SHERD_OK) *json = fuzz_text(cli_world_file);
     return 0;
@@ -363,9 +363,18 @@ int sherd_node_stats_all(struct sherd_client *c, struct sherd_node_report *repor
     return 0;
 }
 
+bool sherd_node_describe(const struct sherd_client *c, uint16_t node, struct sherd_node_info *out)
+{
+    SHERD_ASSERT(c != NULL);
+    if (node >= 6) return false;
+    *out = (struct sherd_node_info){0};
+    snprintf(out->endpoint, sizeof(out->endpoint), "tcp://127.0.0.1:%u", 7400U + node);
+    return true;
+}
+
 int sherd_node_recover(struct sherd_client *c, uint16_t node, enum sherd_outcome *outcome)
 {
-    SHERD_ASSERT(c != NULL && node < 6);
+    SHERD_ASSERT(c != NULL && node < SHERD_NODES_MAX);
     *outcome = cli_world_outcome();
     return 0;
 }
