@@ -1,0 +1,65 @@
+/* job.h - one RAFT request, from its arrival to its encoded result.
+ *
+ * An operation on a key is a single transaction, so etcd orders it. Whoever finds that a value has
+ * expired deletes it before saying so. No later request can therefore see the value again, even if
+ * it goes through a node whose idea of the time is a little behind. */
+#ifndef SHERD_SERVER_RAFT_JOB_H
+#define SHERD_SERVER_RAFT_JOB_H
+
+#include <sys/queue.h>
+
+#include "coord/replica/key_queue.h"
+#include "coord/wire/raft.h"
+#include "server/etcd/etcd.h"
+
+enum { SHERD_RAFT_SMALL_RESULT_BYTES = 64 };
+
+/* Where the result goes. Only the service looks at it. */
+struct sherd_raft_origin {
+    struct sherd_place_address address;
+    uint64_t id;
+    int connection;
+    uint8_t slot;
+};
+
+struct sherd_raft_job {
+    STAILQ_ENTRY(sherd_raft_job) link;
+    struct sherd_raft_origin origin;
+    struct sherd_raft *raft; /* once it is submitted */
+
+    uint64_t cluster;
+    uint16_t ns;
+    struct sherd_bytes key; /* within the namespace; of a LIST, the prefix */
+    struct sherd_raft_request request;
+    uint64_t deadline_us;
+
+    uint64_t now_ms;  /* the cluster's time, as of its start */
+    bool has_expired; /* a read has met an expired value, which it now deletes */
+
+    struct sherd_bytes result; /* encoded; empty until the job has ended */
+    void *large_result;
+    uint8_t small_result[SHERD_RAFT_SMALL_RESULT_BYTES];
+
+    size_t size; /* of this allocation */
+    uint8_t bytes[];
+};
+
+STAILQ_HEAD(sherd_raft_jobs, sherd_raft_job);
+
+/* Copies the key and the body of `r`. Returns 0, -EBADMSG or -ENOMEM. */
+int sherd_raft_job_new(const struct sherd_request *r, uint64_t cluster, uint64_t now_us,
+                       struct sherd_raft_job **out);
+void sherd_raft_job_free(struct sherd_raft_job *job);
+
+/* What to ask etcd next. `prefix` is that of sherd_etcd_prefix(). */
+struct sherd_etcd_request sherd_raft_job_request(const struct sherd_raft_job *job,
+                                                 const char *prefix);
+
+/* Takes what came of that. Returns true if the job has ended, and false if it has more to ask. */
+bool sherd_raft_job_take(struct sherd_raft_job *job, const char *prefix, int status,
+                         const json_t *reply);
+
+/* Ends it with nothing but an outcome, in place of any result that it had. */
+void sherd_raft_job_end(struct sherd_raft_job *job, enum sherd_outcome outcome);
+
+#endif
