@@ -16,6 +16,7 @@
 #include "server/node/local_node.h"
 #include "server/node/rollback.h"
 #include "server/service/credit.h"
+#include "server/service/raft_requests.h"
 #include "server/service/requests.h"
 #include "server/service/turn_limit.h"
 #include "server/upkeep/scan.h"
@@ -72,6 +73,7 @@ struct sherd_service {
     struct sherd_requests requests;
     struct sherd_sessions sessions;
     struct sherd_credit credit;
+    struct sherd_raft_requests raft;
 
     struct sherd_service_socket tcp, inproc;
     struct sherd_unread *unread; /* of `tcp` */
@@ -232,6 +234,22 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
     };
 }
 
+/* It needs the sockets. */
+static void init_raft(struct sherd_service *s)
+{
+    s->raft = (struct sherd_raft_requests){
+        .conf = s->conf,
+        .clock = &s->node.clock,
+        .partitions = &s->node.partitions,
+        .signals = s->signals,
+        .replies = &s->replies,
+        .counters = &s->node.counters,
+        .unread = s->unread,
+        .router = s->tcp.router,
+        .epoll = s->epoll,
+    };
+}
+
 /* Opens the stores, and sets what depends on the budget or on what they hold. */
 static int open_node(struct sherd_service *s)
 {
@@ -278,6 +296,7 @@ int sherd_service_open(const struct sherd_conf *conf, struct sherd_access *acces
         sherd_service_close(s);
         return rc;
     }
+    init_raft(s);
     s->node.clock.now_ms = s->node.clock.started_ms =
         sherd_clock_now_us() / 1000; /* the store may have taken long */
     *out = s;
@@ -298,6 +317,7 @@ void sherd_service_life(const struct sherd_service *s, struct sherd_service_life
 void sherd_service_close(struct sherd_service *s)
 {
     if (!s) return;
+    sherd_raft_requests_fini(&s->raft);
     if (s->tcp.router) zmq_close(s->tcp.router);
     if (s->inproc.router) zmq_close(s->inproc.router);
     if (s->epoll >= 0) close(s->epoll);
@@ -358,6 +378,8 @@ static void serve_record(struct sherd_service *s, struct sherd_request *r,
         s->node.counters.bad_request++;
     else if (r->kind == SHERD_QUEUE && !is_local)
         sherd_contention_queue(&s->contention, r, e->session, &s->in.identity, reply);
+    else if (r->kind == SHERD_RAFT && !is_local)
+        sherd_raft_requests_serve(&s->raft, r, e->session, &s->in, reply);
     else if (r->kind == SHERD_RESERVE && !is_local)
         sherd_credit_reserve(&s->credit, e->session, r->since, rights->role >= SHERD_ROLE_WRITER,
                              &s->in);
@@ -603,6 +625,7 @@ static int turn(struct sherd_service *s)
     if (sherd_credit_grant(&s->credit, s->tcp.router)) s->tcp.may_have_messages = true;
     if (sherd_contention_hand_out_turns(&s->contention, s->tcp.router))
         s->tcp.may_have_messages = true;
+    if (sherd_raft_requests_step(&s->raft)) s->tcp.may_have_messages = true;
     /* After the answers, and faster than values come. */
     sherd_prefault_step(&s->budget.prefault, PREFAULT_BYTES_MIN + 2 * turn_bytes(s));
     return tcp + local;
@@ -623,16 +646,16 @@ static void look_again(struct sherd_service_socket *socket)
 /* Also while one socket is busy the other is heard of. */
 static void await_messages(struct sherd_service *s, int wait_ms)
 {
-    struct epoll_event events[2];
+    struct epoll_event events[3];
     int count;
 
     look_again(&s->tcp);
     look_again(&s->inproc);
     if (s->tcp.may_have_messages || s->inproc.may_have_messages) wait_ms = 0;
-    count = epoll_wait(s->epoll, events, 2, wait_ms);
+    count = epoll_wait(s->epoll, events, 3, wait_ms);
     for (int i = 0; i < count; i++) {
-        struct sherd_service_socket *socket = events[i].data.ptr;
-        socket->may_have_messages = true;
+        struct sherd_service_socket *socket = events[i].data.ptr; /* NULL: Raft has results */
+        if (socket) socket->may_have_messages = true;
     }
 }
 
