@@ -1,0 +1,197 @@
+/* The folder's back end: the common suite, and a holder that is interrupted at every system call. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "coord/membership/map_codec.h"
+#include "server/common/directory.h"
+#include "server/lease/move.h"
+#include "tests/support/folder.h"
+#include "tests/support/random_map.h"
+#include "tests/unit/server/lease/rig.h"
+#include "tests/unit/server/lease/suite.h"
+
+/* Interruptions */
+
+static unsigned stop_at; /* for the next child: it stops before this step. 0: never */
+static unsigned steps_left;
+static uint64_t skipped_us;
+
+static void step(void)
+{
+    if (steps_left > 0 && --steps_left == 0) raise(SIGSTOP);
+}
+
+#define STEP_BEFORE(name, parameters, arguments) \
+    int __real_##name parameters;                \
+    int __wrap_##name parameters;                \
+    int __wrap_##name parameters                 \
+    {                                            \
+        step();                                  \
+        return __real_##name arguments;          \
+    }
+
+STEP_BEFORE(fsync, (int fd), (fd))
+STEP_BEFORE(close, (int fd), (fd))
+STEP_BEFORE(unlink, (const char *path), (path))
+STEP_BEFORE(mkdir, (const char *path, mode_t mode), (path, mode))
+STEP_BEFORE(rename, (const char *from, const char *to), (from, to))
+
+uint64_t __real_sherd_clock_now_us(void);
+uint64_t __wrap_sherd_clock_now_us(void);
+
+uint64_t __wrap_sherd_clock_now_us(void) { return __real_sherd_clock_now_us() + skipped_us; }
+
+/* Lets the lease run out without waiting for it. A stopped candidate may have a second claim. */
+static void depose(struct sherd_lease *lease)
+{
+    uint64_t term = 0;
+
+    for (int tries = 0; sherd_lease_acquire(lease, 1, &term) < 0; tries++) {
+        assert_true(tries < 2);
+        skipped_us += SHERD_LEASE_TTL_MS * UINT64_C(1000);
+    }
+}
+
+static int setup(void **state) { return rig_setup(state, SHERD_LEASE_FOLDER, NULL); }
+
+static const char *path_of(const struct rig *rig, const char *name)
+{
+    static char path[PATH_MAX];
+
+    snprintf(path, sizeof(path), "%s/%s", rig->conf.keeper_dir, name);
+    return path;
+}
+
+static int add_one(struct rig *rig, struct sherd_lease *lease)
+{
+    uint64_t term = 0, number = 0;
+
+    steps_left = stop_at;
+
+    int rc = sherd_lease_acquire(lease, 3, &term);
+    if (rc == 0) rc = sherd_lease_announce(lease, "tcp://127.0.0.1:7599");
+    if (rc == 0) rc = rig_read_number(lease, SHERD_RECORD_MAP, &number);
+    if (rc == 0) rc = rig_write_number(lease, SHERD_RECORD_MAP, number + 1);
+    if (rc == 0) *rig->acknowledged = number + 1;
+    return rc;
+}
+
+/* Returns false once the child has no such step. */
+static bool interrupt_holder(struct rig *rig, int signal)
+{
+    uint64_t before = rig_number(rig->first, SHERD_RECORD_MAP), term = 0;
+    int result = 0;
+
+    rig_spawn(rig, 0, add_one);
+    if (!rig_await_stop(rig, 0, &result)) {
+        assert_int_equal(result, 0);
+        return false;
+    }
+    if (signal == SIGKILL) {
+        rig_end(rig, 0, SIGKILL);
+        assert_int_equal(sherd_lease_acquire(rig->first, 1, &term), 0); /* without any wait */
+    } else {
+        depose(rig->first);
+    }
+
+    uint64_t found = rig_number(rig->first, SHERD_RECORD_MAP);
+    assert_in_range(found, before, before + 1);
+    if (signal == SIGCONT) result = rig_end(rig, 0, SIGCONT);
+    assert_true(result == 0 || result == -ESTALE || result == -EBUSY);
+    assert_true(*rig->acknowledged <= found);
+    assert_int_equal(rig_number(rig->second, SHERD_RECORD_MAP), found);
+    assert_int_equal(rig_write_number(rig->first, SHERD_RECORD_MAP, found + 1), 0);
+    sherd_lease_release(rig->first);
+    return true;
+}
+
+static void test_interrupted_at_every_step(void **state)
+{
+    struct rig *rig = *state;
+
+    for (stop_at = 1; interrupt_holder(rig, SIGCONT); stop_at++) {}
+    assert_true(stop_at > 10);
+    for (stop_at = 1; interrupt_holder(rig, SIGKILL); stop_at++) {}
+    assert_true(stop_at > 10);
+}
+
+/* The first lease of a folder is made, not renamed, so two candidates may each make one. */
+static void test_interrupted_in_an_empty_folder(void **state)
+{
+    struct rig *rig = *state;
+
+    for (stop_at = 1; interrupt_holder(rig, SIGCONT); stop_at++) {
+        folder_remove(rig->conf.keeper_dir);
+        assert_int_equal(mkdir(rig->conf.keeper_dir, 0700), 0);
+        *rig->acknowledged = 0;
+    }
+    assert_true(stop_at > 10);
+}
+
+/* The folder */
+
+static void test_a_copied_lease_is_no_second_one(void **state)
+{
+    struct rig *rig = *state;
+    uint64_t term = rig_take(rig->first, 1), unused = 0;
+
+    assert_int_equal(mkdir(path_of(rig, "lease.2.0"), 0700), 0);
+    assert_int_equal(mkdir(path_of(rig, "lease.notes"), 0700), 0);
+    assert_int_equal(rig_look(rig->second).term, term);
+    assert_int_equal(sherd_lease_acquire(rig->second, 2, &unused), -EBUSY);
+    depose(rig->second);
+    assert_int_equal(sherd_lease_renew(rig->first), -ESTALE);
+    assert_int_equal(access(path_of(rig, "lease.2.0"), F_OK), -1);
+    assert_int_equal(access(path_of(rig, "lease.notes"), F_OK), 0);
+}
+
+static void test_a_release_without_leases_is_kept_out(void **state)
+{
+    struct rig *rig = *state;
+    uint64_t unused = 0;
+    int lock = sherd_directory_lock(rig->conf.keeper_dir);
+
+    assert_true(lock >= 0);
+    assert_int_equal(sherd_lease_acquire(rig->first, 1, &unused), -EBUSY);
+    close(lock);
+    rig_take(rig->first, 1);
+    assert_int_equal(sherd_directory_lock(rig->conf.keeper_dir), -EBUSY);
+}
+
+static void test_only_a_folder_opens(void **state)
+{
+    struct rig *rig = *state;
+    struct sherd_lease *lease = NULL;
+    struct sherd_lease_view view;
+
+    rig_take(rig->first, 1);
+    folder_remove(rig->conf.keeper_dir);
+    assert_int_equal(rig_write_number(rig->first, SHERD_RECORD_MAP, 1), -ESTALE);
+    assert_int_equal(sherd_lease_look(rig->second, &view), -ENOENT);
+    assert_int_equal(sherd_lease_open(SHERD_LEASE_FOLDER, &rig->conf, false, &lease), -ENOENT);
+    close(creat(rig->conf.keeper_dir, 0600));
+    assert_int_equal(sherd_lease_open(SHERD_LEASE_FOLDER, &rig->conf, true, &lease), -ENOTDIR);
+}
+
+#define WITH_RIG(test) cmocka_unit_test_setup_teardown(test, setup, rig_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        WITH_RIG(test_interrupted_at_every_step),
+        WITH_RIG(test_interrupted_in_an_empty_folder),
+        WITH_RIG(test_a_copied_lease_is_no_second_one),
+        WITH_RIG(test_a_release_without_leases_is_kept_out),
+        WITH_RIG(test_only_a_folder_opens),
+    };
+
+    return cmocka_run_group_tests_name("folder", tests, NULL, NULL) +
+           lease_suite_run(SHERD_LEASE_FOLDER, NULL);
+}
