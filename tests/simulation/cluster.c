@@ -659,6 +659,8 @@ static void begin(struct sim_cluster *c, const struct sim_config *config)
 
     memset(c, 0, offsetof(struct sim_cluster, history_room));
     memset(&c->keeper, 0, offsetof(struct sim_keeper, machine));
+    for (size_t i = 0; i < SIM_DEPOSED_MAX; i++)
+        memset(&c->deposed[i], 0, offsetof(struct sim_keeper, machine));
     c->world = world;
     c->config = *config;
     sim_world_init(&c->world, config->seed, config->trace);

@@ -1,9 +1,9 @@
-/* cluster.h - one whole cluster in one thread: nodes, their daemons, the keeper, clients, a
+/* cluster.h - one whole cluster in one thread: nodes, their daemons, keepers, clients, a
  * network.
  *
  * All of it runs the very objects of coord/ and ecc/; what the simulator adds is what the processes
  * add in real life (sockets, threads, stores, clocks), and faults. Everybody has an address:
- *   0 .. nodes-1  shard servers     SIM_KEEPER  the keeper
+ *   0 .. nodes-1  shard servers     SIM_KEEPER  the keepers
  *   SIM_DAEMON+i  what node i does as a client of others     SIM_CLIENT+i  callers */
 #ifndef SHERD_TESTS_SIMULATION_CLUSTER_H
 #define SHERD_TESTS_SIMULATION_CLUSTER_H
@@ -31,6 +31,7 @@ enum {
     SIM_HISTORY_MAX = 120, /* calls of one key */
     SIM_PARTITIONS_MAX = 3,
     SIM_SLOTS_MAX = 11,
+    SIM_DEPOSED_MAX = 2,
     SIM_MAPS_MAX = 256, /* versions of one schedule */
     SIM_CLUSTER_ID = 77,
     SIM_VALUE_BYTES_MAX = 48,
@@ -79,7 +80,9 @@ enum {
     X(crowded, "per million", "READs and PROMISEs that find no room in the reply")       \
     X(patient, "per million", "steps that take a silent node for one with a long queue") \
     X(garble, "per million", "shards of which a bit flips on their way")                 \
-    X(namespaces, "weight", "namespaces are made and dropped")
+    X(namespaces, "weight", "namespaces are made and dropped")                           \
+    X(keeper_deposed, "weight", "the keeper loses its lease, and does not know")         \
+    X(keeper_doubts, "per million", "swaps of the keeper's record with an unknown result")
 
 enum sim_weather_kind {
 #define X(name, unit, text) SIM_WEATHER_##name,
@@ -114,7 +117,7 @@ struct sim_skips {
     uint64_t calls[SIM_SKIPS_MAX / 64], faults[SIM_SKIPS_MAX / 64];
     uint64_t begun[SIM_SKIPS_MAX / 64]; /* calls that came to something when nothing was left out */
     uint32_t call_count, fault_count;   /* what comes after these is left out too */
-    uint32_t weather;                   /* bits of enum sim_weather_kind */
+    uint64_t weather;                   /* bits of enum sim_weather_kind */
     uint64_t jitter; /* other delays and chances of messages; 0: the seed's own */
 };
 
@@ -325,6 +328,22 @@ struct sim_node {
     struct sim_cell cells[SIM_NAMES_MAX]; /* the last: those of records are cleared when used */
 };
 
+/* What a keeper stores behind the lease (actors/lease.h). */
+struct sim_record {
+    struct sherd_bytes bytes; /* of a map, which may never be published */
+    uint64_t live;
+    uint8_t action; /* what that map does to a namespace, for the judges */
+};
+
+struct sim_tenure {
+    uint64_t term, revision; /* of the lease, and of the record */
+};
+
+struct sim_lease {
+    struct sim_tenure current;
+    struct sim_record record;
+};
+
 struct sim_keeper {
     struct sim_cluster *cluster;
     bool up;
@@ -333,13 +352,15 @@ struct sim_keeper {
     struct sherd_map *map, *next;
     struct sherd_report last[SIM_NODES_MAX]; /* heard from each node */
     const struct sim_map *held;              /* `map` as it was published; NULL: none */
-    /* its file: survives a crash. When it is lost, the judges still go by it until there is another
-     */
+    uint64_t live;                           /* how far `held` is durably live */
+    struct sim_tenure tenure;                /* as it believes */
+    /* Of a deposed one: the nodes that report to it, and those that report to no other. */
+    uint32_t hears, hears_alone;
+    /* The last map that was published. The judges go by it, even when the record is lost. */
     const struct sim_map *file;
     bool is_file_lost;
-    uint64_t lost_start; /* `started` of the last one that lost it */
-    bool may_hang;       /* the takeover since then, in a way that PROTOCOL 10 admits */
-    uint64_t file_live;
+    uint64_t lost_start;             /* `started` of the last one that lost it */
+    bool may_hang;                   /* the takeover since then, in a way that PROTOCOL 10 admits */
     struct sherd_membership machine; /* the last: it is large, and its init zeroes it */
 };
 
@@ -383,6 +404,11 @@ struct sim_network {
     X(keeper_stops, "keepers stopped")                              \
     X(keeper_died, "... between SEAL and LIVE")                     \
     X(keeper_lost, "... that lost their file")                      \
+    X(deposed, "keepers deposed unawares")                          \
+    X(deposed_heard, "... heartbeats that they heard")              \
+    X(stale_swaps, "swaps refused")                                 \
+    X(doubtful_swaps, "swaps with an unknown result")               \
+    X(inherited, "... whose map a successor published")             \
     X(takeovers, "takeovers of the map")                            \
     X(takeovers_behind, "... that missed the newest")               \
     X(orphans, "servers wiped for a map that was missed")           \
@@ -453,6 +479,7 @@ struct sim_cluster {
     struct sim_world world;
     struct sim_weather weather;
     struct sim_network network;
+    struct sim_lease lease;
     uint8_t nodes, keys, clients;
     uint8_t names;                           /* keys, and records after them */
     uint16_t partitions, default_partitions; /* all, and the first of them */
@@ -497,7 +524,7 @@ struct sim_cluster {
     struct history_call history_room[SIM_KEYS_MAX][SIM_HISTORY_MAX];
     struct order order; /* of all calls, if has_transactions */
     struct sim_node node[SIM_NODES_MAX];
-    struct sim_keeper keeper;
+    struct sim_keeper keeper, deposed[SIM_DEPOSED_MAX];
     struct sim_sessions *sessions[SIM_NODES_MAX]; /* NULL: not needed so far */
 };
 

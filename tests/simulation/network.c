@@ -53,7 +53,7 @@ static void dispatch(struct sim_cluster *c, const struct sim_message *m)
     else if (m->to >= SIM_CLIENT)
         sim_client_receive(&c->client[m->to - SIM_CLIENT], m->from, frame);
     else if (m->to == SIM_KEEPER && m->lives == lives_of(c, m->from))
-        sim_keeper_receive(&c->keeper, m->from, frame);
+        sim_keeper_receive(c, m->from, frame);
     else if (m->to < SIM_KEEPER)
         sim_node_receive(&c->node[m->to], m->from, frame);
 }

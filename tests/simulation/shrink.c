@@ -45,7 +45,7 @@ static bool shrink_weather(struct shrink *s)
     for (unsigned i = 0; i < SIM_WEATHER_COUNT; i++) {
         struct sim_skips skips = s->best;
         if (skips.weather >> i & 1) continue;
-        skips.weather |= UINT32_C(1) << i;
+        skips.weather |= UINT64_C(1) << i;
         better = try(s, &skips) || better;
     }
     return better;

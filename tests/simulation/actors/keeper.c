@@ -5,6 +5,7 @@
 
 #include "coord/membership/takeover.h"
 #include "tests/simulation/actors/engine.h"
+#include "tests/simulation/actors/lease.h"
 #include "tests/simulation/faults/faults.h"
 #include "tests/simulation/faults/losses.h"
 #include "tests/simulation/network.h"
@@ -35,26 +36,36 @@ static void send_map(struct sim_keeper *k, uint8_t node)
 static void send_live(struct sim_keeper *k, uint8_t node)
 {
     struct sherd_envelope e = envelope(k);
-    struct sherd_request r = {.kind = SHERD_LIVE, .shard_frame = -1, .since = k->map->live};
+    struct sherd_request r = {.kind = SHERD_LIVE, .shard_frame = -1, .since = k->live};
 
     sim_send_request(k->cluster, SIM_KEEPER, node, &e, &r);
 }
 
-/* Makes `next` durable. The file keeps the bytes as published: their hash is what the successor
- * names. */
-static bool write_file(struct sim_keeper *k)
+static bool is_deposed(const struct sim_keeper *k) { return k != &k->cluster->keeper; }
+
+/* Whether the record is certainly stored. A keeper that is refused steps down. */
+static bool store(struct sim_keeper *k, struct sim_record record)
+{
+    enum sim_swap result = sim_lease_swap(k->cluster, &k->tenure, record);
+
+    if (result == SIM_SWAP_DONE) k->live = record.live;
+    if (result != SIM_SWAP_STALE) return result == SIM_SWAP_DONE;
+    sim_trace(&k->cluster->world, "keeper of term %u: is refused", (unsigned)k->tenure.term);
+    if (is_deposed(k))
+        sim_keeper_stop(k);
+    else
+        sim_faults_stop_keeper(k->cluster);
+    return false;
+}
+
+/* Others may see the record's map from here on. sim_map_of() fails if it has a twin. */
+static bool make_public(struct sim_keeper *k, struct sim_record record)
 {
     struct sim_cluster *c = k->cluster;
-    uint8_t room[SIM_MESSAGE_BYTES_MAX];
-    struct sherd_bytes bytes = {room, 0};
+    const struct sim_map *map = sim_map_of(c, record.bytes);
 
-    SHERD_ASSERT(sherd_map_encoded_max(k->next) <= sizeof(room) - 256);
-    bytes.size = sherd_map_encode(k->next, room, sizeof(room));
-    SHERD_ASSERT(bytes.size != 0);
-    const struct sim_map *map = sim_map_of(c, bytes);
     if (!map) return false;
-    k->file = k->held = map;
-    k->file_live = k->next->live;
+    c->keeper.file = k->held = map;
     k->is_file_lost = false;
     c->counts->epochs++;
     for (uint16_t i = 0; i < map->map->partition_count; i++) {
@@ -66,7 +77,24 @@ static bool write_file(struct sim_keeper *k)
                   p->learners, p->open_count, p->lost, p->salvage);
     }
     sim_losses_judge_map(c, map->map);
+    sim_namespaces_note_map(c, map->map, record.action);
     return true;
+}
+
+/* Makes `next` durable. The record keeps the bytes as published: their hash is what the successor
+ * names. */
+static bool write_next(struct sim_keeper *k, uint8_t action)
+{
+    size_t size = sherd_map_encoded_max(k->next);
+    uint8_t *room = sim_alloc_raw(&k->cluster->world, size);
+    struct sim_record record = {
+        .bytes = {room, sherd_map_encode(k->next, room, size)},
+        .live = k->next->live,
+        .action = action,
+    };
+
+    SHERD_ASSERT(record.bytes.size != 0 && size <= SIM_MESSAGE_BYTES_MAX - 256);
+    return store(k, record) && make_public(k, record);
 }
 
 /* Where keepers lose their file, often to a few only: the others get it when they report. */
@@ -107,19 +135,19 @@ static void hide_drop(struct sim_keeper *k)
               c->map_count - 1);
 }
 
-static void publish(struct sim_keeper *k)
+static bool publish(struct sim_keeper *k)
 {
     bool drops = k->machine.change.action == SHERD_NAMESPACE_DROP;
 
     k->next->predecessor = k->held ? k->held->hash : 0;
-    sim_audit_judge_next(k);
-    if (!write_file(k)) return;
-    sim_namespaces_note_map(k->cluster, k->next);
+    if (!is_deposed(k)) sim_audit_judge_next(k);
+    if (!write_next(k, (uint8_t)k->machine.change.action)) return false;
     sherd_membership_commit(&k->machine);
     if (drops && k->cluster->weather.keeper_lost && sim_bad_luck(k->cluster, 500000))
         hide_drop(k);
     else
         send_maps(k);
+    return true;
 }
 
 /* What the keeper's configuration says, before there is a map. */
@@ -164,7 +192,8 @@ static void take_up(struct sim_keeper *k, const struct sim_map *map)
         sherd_map_copy(k->map, map->map);
     else
         configure(k);
-    if (map && !k->is_file_lost) k->map->live = k->file_live;
+    if (map && !k->is_file_lost) k->map->live = k->live;
+    k->live = k->map->live;
     sherd_membership_init(&k->machine, &config, k->map, k->next);
 }
 
@@ -190,41 +219,53 @@ static void hide_fence(struct sim_keeper *k)
         sim_network_cut(c, SIM_KEEPER, to, sim_below(&c->world, HIDDEN_US));
 }
 
-static void fence(struct sim_keeper *k)
+static bool fence(struct sim_keeper *k)
 {
     if (k->held != k->file && sim_bad_luck(k->cluster, 500000)) hide_fence(k);
     k->cluster->counts->takeovers++;
     k->cluster->counts->takeovers_behind += k->held != k->file;
     sherd_map_copy(k->next, k->held->map);
     sherd_takeover_fence(k->next, k->held->hash);
-    if (!write_file(k)) return;
+    if (!write_next(k, 0)) return false;
     take_up(k, k->file);
     send_maps(k);
+    return true;
 }
 
-static void announce(struct sim_keeper *k)
+static bool announce(struct sim_keeper *k)
 {
-    sim_trace(&k->cluster->world, "keeper: live %u", (unsigned)k->map->live);
-    k->file_live = k->map->live;
+    if (!store(k, (struct sim_record){.bytes = k->held->bytes, .live = k->map->live})) return false;
+    sim_trace(&k->cluster->world, "keeper: live %u", (unsigned)k->live);
     for (uint8_t i = 0; i < k->cluster->nodes; i++)
         send_live(k, i);
+    return true;
+}
+
+/* As sherd_keeper_authority_step(): whether something was made durable. */
+static bool step(struct sim_keeper *k)
+{
+    if (!k->is_file_lost && k->live < k->map->live) return announce(k);
+    sim_audit_all(k);
+    switch (sherd_membership_step(&k->machine, now_ms(k))) {
+    case SHERD_MEMBERSHIP_PUBLISH: return publish(k);
+    case SHERD_MEMBERSHIP_LIVE: return announce(k);
+    case SHERD_MEMBERSHIP_FENCE: return fence(k);
+    default: return false;
+    }
+}
+
+static bool is_running(const struct sim_keeper *k)
+{
+    return k->up && k->slow_until_us <= k->cluster->world.now_us;
 }
 
 static void think(struct sim_keeper *k)
 {
-    int effect = 0;
-
-    if (k->slow_until_us > k->cluster->world.now_us) return;
+    if (!is_running(k)) return;
     if (k->cluster->calm && !k->cluster->accepts_no_loss)
         sherd_membership_accept_loss(&k->machine); /* an operator comes */
-    do {
-        sim_audit_all(k);
-        effect = sherd_membership_step(&k->machine, now_ms(k));
-        if (effect == SHERD_MEMBERSHIP_PUBLISH) publish(k);
-        if (effect == SHERD_MEMBERSHIP_LIVE) announce(k);
-        if (effect == SHERD_MEMBERSHIP_FENCE) fence(k);
-    } while (effect != 0 && k->up && k->slow_until_us <= k->cluster->world.now_us &&
-             !k->cluster->world.failed);
+    while (step(k) && is_running(k) && !k->cluster->world.failed) {
+    }
 }
 
 static void tick(void *context, uint64_t started)
@@ -236,15 +277,36 @@ static void tick(void *context, uint64_t started)
     sim_after(&k->cluster->world, k->cluster->idle ? IDLE_TICK_US : TICK_US, tick, k, started);
 }
 
-void sim_keeper_start(struct sim_keeper *k)
+static void allocate_maps(struct sim_keeper *k)
+{
+    size_t size = sherd_map_size(k->cluster->partitions);
+
+    if (k->map) return;
+    k->map = sim_alloc(&k->cluster->world, size);
+    k->next = sim_alloc(&k->cluster->world, size);
+}
+
+/* The record may hold a map that the predecessor took for unwritten. It must hold no older one. */
+static void inherit(struct sim_keeper *k, struct sim_record record)
 {
     struct sim_cluster *c = k->cluster;
-    size_t size = sherd_map_size(c->partitions);
+    uint64_t version = sherd_map_peek_version(record.bytes);
 
-    if (!k->map) {
-        k->map = sim_alloc(&c->world, size);
-        k->next = sim_alloc(&c->world, size);
-    }
+    if (version < k->file->map->version ||
+        (version == k->file->map->version && record.live < k->live))
+        sim_fail(&c->world, "the keeper's record has gone back to map %u", (unsigned)version);
+    k->live = record.live;
+    if (sherd_map_hash(record.bytes) == k->file->hash) return;
+    c->counts->inherited++;
+    make_public(k, record);
+}
+
+void sim_keeper_start(struct sim_keeper *k)
+{
+    struct sim_record record = sim_lease_acquire(k->cluster, &k->tenure);
+
+    allocate_maps(k);
+    if (record.bytes.data) inherit(k, record);
     take_up(k, k->is_file_lost ? NULL : k->file);
     k->up = true;
     k->slow_until_us = 0;
@@ -252,6 +314,64 @@ void sim_keeper_start(struct sim_keeper *k)
 }
 
 void sim_keeper_stop(struct sim_keeper *k) { k->up = false; }
+
+/* Deposed keepers */
+
+/* It may have been paused between a swap and the messages that follow it. */
+static void wake(void *context, uint64_t started)
+{
+    struct sim_keeper *k = context;
+
+    if (!k->up || k->started != started) return;
+    for (uint8_t node = 0; node < k->cluster->nodes; node++) {
+        send_map(k, node);
+        if (k->live != 0) send_live(k, node);
+    }
+    tick(k, started);
+}
+
+static void notice_loss(void *context, uint64_t started)
+{
+    struct sim_keeper *k = context;
+
+    if (k->started == started) sim_keeper_stop(k);
+}
+
+static void copy_keeper(struct sim_keeper *to, const struct sim_keeper *from)
+{
+    to->cluster = from->cluster;
+    allocate_maps(to);
+
+    struct sherd_map *map = to->map, *next = to->next;
+    *to = *from;
+    to->map = to->machine.map = map;
+    to->next = to->machine.next = next;
+    sherd_map_copy(map, from->map);
+}
+
+void sim_keeper_depose(struct sim_cluster *c, uint64_t pause_us, uint64_t life_us)
+{
+    struct sim_keeper *old = &c->deposed[c->keeper.tenure.term % SIM_DEPOSED_MAX];
+
+    c->counts->deposed++;
+    copy_keeper(old, &c->keeper);
+    old->hears = (uint32_t)(sim_random(&c->world) | sim_random(&c->world));
+    old->hears_alone = old->hears & (uint32_t)(sim_random(&c->world) & sim_random(&c->world));
+    old->slow_until_us = c->world.now_us + pause_us;
+    sim_trace(&c->world, "keeper of term %u: is deposed, and wakes after %u us",
+              (unsigned)old->tenure.term, (unsigned)pause_us);
+    sim_keeper_stop(&c->keeper);
+    sim_after(&c->world, pause_us, wake, old, old->started);
+    sim_after(&c->world, pause_us + life_us, notice_loss, old, old->started);
+}
+
+void sim_keeper_end_deposed(struct sim_cluster *c)
+{
+    for (size_t i = 0; i < SIM_DEPOSED_MAX; i++)
+        sim_keeper_stop(&c->deposed[i]);
+}
+
+/* The loss of the record */
 
 static bool is_any_orphan(const struct sim_keeper *k)
 {
@@ -267,6 +387,8 @@ void sim_keeper_lose_file(struct sim_keeper *k)
     k->lost_start = k->started;
     k->may_hang = k->is_file_lost || sherd_map_is_fence(k->file->map) || is_any_orphan(k);
     k->is_file_lost = true;
+    sim_lease_lose(k->cluster);
+    sim_keeper_end_deposed(k->cluster);
     if (sim_chance(&k->cluster->world, 300000)) hide_newest(k);
 }
 
@@ -289,6 +411,8 @@ static void look_at_map(struct sim_keeper *k, const struct sim_node *n)
     }
 }
 
+/* Heartbeats */
+
 static bool is_news(struct sim_keeper *k, const struct sherd_report *report)
 {
     struct sherd_report *last = &k->last[report->node];
@@ -310,14 +434,15 @@ static uint8_t pressed_tiers(const struct sim_keeper *k, uint8_t node)
     return (now_ms(k) / 1000 + node) % 4 == 0 ? 1U << SHERD_TIER_DISK : 0;
 }
 
-void sim_keeper_receive(struct sim_keeper *k, uint8_t from, struct sherd_bytes frame)
+static void hear(struct sim_keeper *k, uint8_t from, struct sherd_bytes frame)
 {
     struct sherd_wire_reader in;
     struct sherd_envelope e;
     struct sherd_request r;
     struct sherd_report report;
 
-    if (!k->up || k->slow_until_us > k->cluster->world.now_us) return;
+    if (!is_running(k)) return;
+    k->cluster->counts->deposed_heard += is_deposed(k);
     if (sherd_wire_open(&in, &frame, 1, &e) < 0 || e.type != SHERD_REQUESTS) return;
     if (sherd_wire_next_request(&in, &r) < 0 || r.kind != SHERD_HEARTBEAT ||
         sherd_report_decode(r.body, &report) < 0) {
@@ -334,6 +459,16 @@ void sim_keeper_receive(struct sim_keeper *k, uint8_t from, struct sherd_bytes f
     if (k->map->version == 0) return;
     if (report.map_version < k->map->version)
         send_map(k, from);
-    else if (report.live < k->map->live)
+    else if (report.live < k->live)
         send_live(k, from);
+}
+
+void sim_keeper_receive(struct sim_cluster *c, uint8_t from, struct sherd_bytes frame)
+{
+    for (struct sim_keeper *old = c->deposed; old < c->deposed + SIM_DEPOSED_MAX; old++) {
+        if (!old->up || !(old->hears >> from & 1)) continue;
+        hear(old, from, frame);
+        if (old->hears_alone >> from & 1) return;
+    }
+    hear(&c->keeper, from, frame);
 }

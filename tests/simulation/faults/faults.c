@@ -12,6 +12,7 @@
 #include "tests/simulation/story.h"
 
 enum { WIPES_MAX = 4, RUIN_WIPES_MAX = SIM_NODES_MAX };
+enum { DEPOSED_US = 3 * SIM_SECOND }; /* a keeper notices by then that it cannot renew its lease */
 
 /* ---- nodes ---- */
 
@@ -381,11 +382,22 @@ static void stop_keeper(struct sim_cluster *c)
     wipe_node(c); /* the one that carried it */
 }
 
+/* It is paused past its lease, or it runs on and is cut off from the lease's back end. */
+static void depose_keeper(struct sim_cluster *c)
+{
+    if (!c->keeper.up || c->keeper.is_file_lost) return;
+
+    uint64_t pause_us = sim_below(&c->world, 2) ? duration(c) : 0;
+    sim_keeper_depose(c, pause_us, sim_below(&c->world, DEPOSED_US));
+    sim_after(&c->world, sim_below(&c->world, pause_us + 1), start_keeper, &c->keeper, 0);
+}
+
 void sim_faults_published(struct sim_cluster *c)
 {
     if (c->calm || c->is_staged) return;
     if (c->weather.keeper_slow)
         c->keeper.slow_until_us = c->world.now_us + sim_below(&c->world, c->weather.keeper_slow);
+    if (sim_chance(&c->world, c->weather.keeper_deposed * 50000)) depose_keeper(c);
     if (!sim_chance(&c->world, c->weather.keeper_dies)) return;
     c->counts->keeper_died++;
     stop_keeper(c);
@@ -400,18 +412,19 @@ static void go_wrong(struct sim_cluster *c)
         uint32_t weight;
         void (*what)(struct sim_cluster *c);
     } faults[] = {
-        {w->stop,       stop_node            },
-        {w->wipe,       wipe_node            },
-        {w->pause,      pause_node           },
-        {w->cut,        cut                  },
-        {w->halves,     halve                },
-        {w->freeze,     freeze               },
-        {w->die,        kill_client          },
-        {w->jump,       jump                 },
-        {w->fill,       fill_node            },
-        {w->keeper,     stop_keeper          },
-        {w->damage,     damage_partition     },
-        {w->namespaces, sim_namespaces_change},
+        {w->stop,           stop_node            },
+        {w->wipe,           wipe_node            },
+        {w->pause,          pause_node           },
+        {w->cut,            cut                  },
+        {w->halves,         halve                },
+        {w->freeze,         freeze               },
+        {w->die,            kill_client          },
+        {w->jump,           jump                 },
+        {w->fill,           fill_node            },
+        {w->keeper,         stop_keeper          },
+        {w->damage,         damage_partition     },
+        {w->namespaces,     sim_namespaces_change},
+        {w->keeper_deposed, depose_keeper        },
     };
     size_t count = sizeof(faults) / sizeof(faults[0]);
     uint64_t total = 0, at = 0;
@@ -514,6 +527,7 @@ void sim_faults_end(struct sim_cluster *c)
         c->node[i].frozen_until_us = c->node[i].daemon.frozen_until_us = 0;
         c->node[i].full_until_us = 0;
     }
+    sim_keeper_end_deposed(c);
     c->keeper.slow_until_us = 0;
     start_keeper(&c->keeper, 0);
     for (uint8_t i = 0; i < c->clients; i++) {

@@ -22,7 +22,7 @@ void sim_faults_restart_client(struct sim_client *cl);
 void sim_faults_fill_for_good(struct sim_cluster *c, uint8_t node);
 /* The operator removes the store of a node whose map the keeper's does not come from. */
 void sim_faults_wipe_orphan(struct sim_cluster *c, uint8_t node);
-/* A map was just published: the keeper may die or be slow before its LIVE. */
+/* A map was just published: the keeper may die, be deposed or be slow before its LIVE. */
 void sim_faults_published(struct sim_cluster *c);
 /* Clocks as they differ in good weather. */
 void sim_faults_set_clocks(struct sim_cluster *c);

@@ -94,7 +94,7 @@ static void make_way_for_a_cache(struct sim_world *w, struct sim_weather *weathe
     weather->skew_ms = PICK(w, 0, 5, 2000, 8000);
 }
 
-static void turn_off(struct sim_weather *w, uint32_t kinds)
+static void turn_off(struct sim_weather *w, uint64_t kinds)
 {
 #define X(name, unit, text) \
     if (kinds >> SIM_WEATHER_##name & 1) w->name = 0;
@@ -133,6 +133,8 @@ void sim_weather_draw(struct sim_cluster *c, unsigned storm)
     if (c->config.uploads) make_way_for_uploads(w, &c->weather);
     if (c->config.full_cache) make_way_for_a_cache(w, &c->weather);
     c->weather.garble = PICK(w, 0, 0, 0, 0, 0, 0, 30000, 300000);
+    c->weather.keeper_deposed = PICK(w, 0, 0, 0, 1, 4);
+    c->weather.keeper_doubts = PICK(w, 0, 0, 0, 100000, 400000);
     sim_leave(w, saved);
     if (c->config.skips) turn_off(&c->weather, c->config.skips->weather);
 }

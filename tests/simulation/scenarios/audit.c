@@ -116,7 +116,9 @@ void sim_audit_all(struct sim_keeper *k)
         /* One of an older map ends with the machine's next step. */
         if (before == SHERD_AUDIT_NONE || m->audits[i].epoch != k->map->partitions[i].epoch)
             continue;
-        sherd_membership_audited(m, i, passes(k->cluster, i, m->audits[i].slots));
+        /* A deposed keeper is told the worst: that it may go ahead. */
+        sherd_membership_audited(
+            m, i, k != &k->cluster->keeper || passes(k->cluster, i, m->audits[i].slots));
         if (before != SHERD_AUDIT_WANTED) continue;
         k->cluster->counts->audits++;
         k->cluster->counts->audits_failed += m->audits[i].state == SHERD_AUDIT_FAILED;

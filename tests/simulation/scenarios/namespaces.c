@@ -90,13 +90,13 @@ void sim_namespaces_change(struct sim_cluster *c)
                   change.action == SHERD_NAMESPACE_DROP ? "drop" : "make");
 }
 
-void sim_namespaces_note_map(struct sim_cluster *c, const struct sherd_map *map)
+void sim_namespaces_note_map(struct sim_cluster *c, const struct sherd_map *map, uint8_t action)
 {
     const struct sherd_namespace *ns = &map->namespaces.list[PLACE];
     uint8_t key = key_of(c, NOT_MADE);
 
-    if (c->keeper.machine.change.action == SHERD_NAMESPACE_DROP) c->counts->dropped++;
-    if (c->keeper.machine.change.action != SHERD_NAMESPACE_CREATE) return;
+    if (action == SHERD_NAMESPACE_DROP) c->counts->dropped++;
+    if (action != SHERD_NAMESPACE_CREATE) return;
     if (key_of(c, ns->id) != c->keys)
         sim_fail(&c->world, "the number %u of a namespace is given twice", ns->id);
     sim_trace(&c->world, "keeper: namespace %u, %u+%u, has key %u", ns->id, ns->k, ns->m, key);

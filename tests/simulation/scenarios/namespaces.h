@@ -20,8 +20,8 @@ void sim_namespaces_reserve_keys(struct sim_cluster *c);
 /* Asks the keeper to drop the one that is there, or else to make one. */
 void sim_namespaces_change(struct sim_cluster *c);
 
-/* Of each map that is published. */
-void sim_namespaces_note_map(struct sim_cluster *c, const struct sherd_map *map);
+/* Of each map that is published, with what it does to a namespace. */
+void sim_namespaces_note_map(struct sim_cluster *c, const struct sherd_map *map, uint8_t action);
 
 /* The keys whose namespace this client knows of, after it has perhaps asked a node for its map.
  * Returns how many; key 0 is always one. */

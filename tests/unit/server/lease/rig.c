@@ -27,9 +27,9 @@ int rig_setup(void **state, enum sherd_lease_kind kind, const struct sherd_conf 
     assert_non_null(mkdtemp(rig->parent));
     snprintf(rig->conf.cluster, sizeof(rig->conf.cluster), "%.20s", strrchr(rig->parent, '/') + 1);
     snprintf(rig->conf.keeper_dir, sizeof(rig->conf.keeper_dir), "%s/keeper", rig->parent);
-    rig->acknowledged = mmap(NULL, sizeof(*rig->acknowledged), PROT_READ | PROT_WRITE,
-                             MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    assert_true(rig->acknowledged != MAP_FAILED);
+    rig->shared =
+        mmap(NULL, sizeof(*rig->shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    assert_true(rig->shared != MAP_FAILED);
     assert_int_equal(sherd_lease_open(kind, &rig->conf, true, &rig->first), 0);
     assert_int_equal(sherd_lease_open(kind, &rig->conf, false, &rig->second), 0);
     return 0;
@@ -43,7 +43,7 @@ int rig_teardown(void **state)
         if (rig->children[i] > 0) rig_end(rig, i, SIGKILL);
     sherd_lease_close(rig->first);
     sherd_lease_close(rig->second);
-    munmap((void *)rig->acknowledged, sizeof(*rig->acknowledged));
+    munmap(rig->shared, sizeof(*rig->shared));
     folder_remove(rig->parent);
     free(rig);
     return 0;

@@ -21,7 +21,9 @@ struct rig {
     struct sherd_conf conf;
     char parent[64]; /* of keeper_dir */
     struct sherd_lease *first, *second;
-    _Atomic uint64_t *acknowledged; /* shared with the children */
+    struct {
+        _Atomic uint64_t acknowledged;
+    } * shared; /* with the children */
     pid_t children[RIG_CHILDREN_MAX];
 };
 

@@ -97,27 +97,23 @@ static void test_only_what_was_read_is_swapped(void **state)
     assert_int_equal(rig_number(rig->second, SHERD_RECORD_MAP), 20);
 }
 
-static void test_each_key_has_its_own_users(void **state)
-{
-    struct rig *rig = *state;
-
-    sherd_lease_name_users(rig->first, "users.0123456789abcdef");
-    rig_take(rig->first, 1);
-    assert_int_equal(rig_write_number(rig->first, SHERD_RECORD_USERS, 5), 0);
-    assert_int_equal(rig_number(rig->second, SHERD_RECORD_USERS), 0);
-    sherd_lease_name_users(rig->second, "users.0123456789abcdef");
-    assert_int_equal(rig_number(rig->second, SHERD_RECORD_USERS), 5);
-}
-
 static void test_sizes_and_live(void **state)
 {
     static const struct {
         size_t size;
         uint64_t live;
-    } cases[] = {{LARGE_BYTES, 1}, {LARGE_BYTES, 2}, {1, 2}, {1, UINT32_MAX}, {0, 0}};
+    } cases[] = {
+        {LARGE_BYTES, 1         },
+        {LARGE_BYTES, 2         },
+        {1,           2         },
+        {1,           UINT32_MAX},
+        {0,           0         }
+    };
     struct rig *rig = *state;
     uint64_t *words = malloc(LARGE_BYTES), seed = 1;
-    struct sherd_lease_value too_large = {.bytes = {words, SHERD_LEASE_RECORD_BYTES_MAX + 1}};
+    struct sherd_lease_value too_large = {
+        .bytes = {words, SHERD_LEASE_RECORD_BYTES_MAX + 1}
+    };
 
     for (size_t i = 0; i < LARGE_BYTES / sizeof(*words); i++)
         words[i] = random_next(&seed);
@@ -125,7 +121,10 @@ static void test_sizes_and_live(void **state)
     assert_int_equal(sherd_lease_swap(rig->first, SHERD_RECORD_MAP, too_large), -EFBIG);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         enum sherd_lease_record record = cases[i].live ? SHERD_RECORD_MAP : SHERD_RECORD_SERIALS;
-        struct sherd_lease_value value = {.bytes = {words, cases[i].size}, .live = cases[i].live};
+        struct sherd_lease_value value = {
+            .bytes = {words, cases[i].size},
+              .live = cases[i].live
+        };
         uint8_t *bytes = NULL;
         size_t size = 0;
         uint64_t live = 0;
@@ -165,8 +164,8 @@ static int write_for_ever(struct rig *rig, struct sherd_lease *lease)
 
     if (rc < 0) return rc;
     while (rc != -ESTALE) {
-        rc = rig_write_number(lease, SHERD_RECORD_MAP, *rig->acknowledged + 1);
-        if (rc == 0 && ++*rig->acknowledged % 8 == 0) sherd_lease_renew(lease);
+        rc = rig_write_number(lease, SHERD_RECORD_MAP, rig->shared->acknowledged + 1);
+        if (rc == 0 && ++rig->shared->acknowledged % 8 == 0) sherd_lease_renew(lease);
     }
     return rc;
 }
@@ -177,7 +176,7 @@ static uint64_t take_over_from_writer(struct rig *rig, int signal)
     uint64_t until_us = sherd_clock_now_us() + RIG_PATIENCE_US;
 
     rig_spawn(rig, 0, write_for_ever);
-    while (*rig->acknowledged < 3) {
+    while (rig->shared->acknowledged < 3) {
         assert_true(sherd_clock_now_us() < until_us);
         usleep(RIG_POLL_US);
     }
@@ -185,7 +184,7 @@ static uint64_t take_over_from_writer(struct rig *rig, int signal)
     rig_take(rig->first, 1);
 
     uint64_t number = rig_number(rig->first, SHERD_RECORD_MAP);
-    assert_in_range(number, *rig->acknowledged, *rig->acknowledged + 1);
+    assert_in_range(number, rig->shared->acknowledged, rig->shared->acknowledged + 1);
     return number;
 }
 
@@ -205,7 +204,7 @@ static void test_a_paused_holder_changes_nothing(void **state)
 
     assert_int_equal(rig_end(rig, 0, SIGCONT), -ESTALE);
     assert_int_equal(rig_number(rig->second, SHERD_RECORD_MAP), number);
-    assert_true(*rig->acknowledged <= number);
+    assert_true(rig->shared->acknowledged <= number);
 }
 
 static int count_in_turns(struct rig *rig, struct sherd_lease *lease)
@@ -221,7 +220,7 @@ static int count_in_turns(struct rig *rig, struct sherd_lease *lease)
         }
         rc = rig_read_number(lease, SHERD_RECORD_MAP, &number);
         if (rc == 0) rc = rig_write_number(lease, SHERD_RECORD_MAP, number + 1);
-        if (rc == 0) ++*rig->acknowledged;
+        if (rc == 0) ++rig->shared->acknowledged;
         done += rc == 0;
         if (rc == -ESTALE) rc = 0;
         sherd_lease_release(lease);
@@ -248,7 +247,6 @@ int lease_suite_run(enum sherd_lease_kind kind, const struct sherd_conf *conf)
         WITH_RIG(test_one_holder_at_a_time),
         WITH_RIG(test_a_challenge_is_for_one_term),
         WITH_RIG(test_only_what_was_read_is_swapped),
-        WITH_RIG(test_each_key_has_its_own_users),
         WITH_RIG(test_sizes_and_live),
         WITH_RIG(test_a_lease_lasts_while_it_is_renewed),
         WITH_RIG(test_a_killed_holder_loses_nothing),

@@ -1,4 +1,5 @@
-/* The folder's back end: the common suite, and a holder that is interrupted at every system call. */
+/* The folder's back end: the common suite, and a holder that is interrupted at every system call.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -79,7 +80,7 @@ static int add_one(struct rig *rig, struct sherd_lease *lease)
     if (rc == 0) rc = sherd_lease_announce(lease, "tcp://127.0.0.1:7599");
     if (rc == 0) rc = rig_read_number(lease, SHERD_RECORD_MAP, &number);
     if (rc == 0) rc = rig_write_number(lease, SHERD_RECORD_MAP, number + 1);
-    if (rc == 0) *rig->acknowledged = number + 1;
+    if (rc == 0) rig->shared->acknowledged = number + 1;
     return rc;
 }
 
@@ -105,7 +106,7 @@ static bool interrupt_holder(struct rig *rig, int signal)
     assert_in_range(found, before, before + 1);
     if (signal == SIGCONT) result = rig_end(rig, 0, SIGCONT);
     assert_true(result == 0 || result == -ESTALE || result == -EBUSY);
-    assert_true(*rig->acknowledged <= found);
+    assert_true(rig->shared->acknowledged <= found);
     assert_int_equal(rig_number(rig->second, SHERD_RECORD_MAP), found);
     assert_int_equal(rig_write_number(rig->first, SHERD_RECORD_MAP, found + 1), 0);
     sherd_lease_release(rig->first);
@@ -116,9 +117,11 @@ static void test_interrupted_at_every_step(void **state)
 {
     struct rig *rig = *state;
 
-    for (stop_at = 1; interrupt_holder(rig, SIGCONT); stop_at++) {}
+    for (stop_at = 1; interrupt_holder(rig, SIGCONT); stop_at++) {
+    }
     assert_true(stop_at > 10);
-    for (stop_at = 1; interrupt_holder(rig, SIGKILL); stop_at++) {}
+    for (stop_at = 1; interrupt_holder(rig, SIGKILL); stop_at++) {
+    }
     assert_true(stop_at > 10);
 }
 
@@ -130,7 +133,7 @@ static void test_interrupted_in_an_empty_folder(void **state)
     for (stop_at = 1; interrupt_holder(rig, SIGCONT); stop_at++) {
         folder_remove(rig->conf.keeper_dir);
         assert_int_equal(mkdir(rig->conf.keeper_dir, 0700), 0);
-        *rig->acknowledged = 0;
+        rig->shared->acknowledged = 0;
     }
     assert_true(stop_at > 10);
 }
@@ -180,6 +183,132 @@ static void test_only_a_folder_opens(void **state)
     assert_int_equal(sherd_lease_open(SHERD_LEASE_FOLDER, &rig->conf, true, &lease), -ENOTDIR);
 }
 
+/* Moving. A second folder stands in for etcd, so that its steps can be interrupted too. */
+
+static struct sherd_lease *open_target(const struct rig *rig)
+{
+    struct sherd_conf conf = rig->conf;
+    struct sherd_lease *lease = NULL;
+
+    snprintf(conf.keeper_dir, sizeof(conf.keeper_dir), "%s/target", rig->parent);
+    return sherd_lease_open(SHERD_LEASE_FOLDER, &conf, true, &lease) == 0 ? lease : NULL;
+}
+
+/* Each seed gives the map of another cluster. */
+static void write_state(struct sherd_lease *lease, uint64_t seed)
+{
+    struct sherd_map *map = calloc(1, sherd_map_size(SHERD_PARTITIONS));
+    uint8_t bytes[8192];
+
+    assert_int_equal(rig_write_number(lease, SHERD_RECORD_USERS, seed), 0);
+    assert_int_equal(rig_write_number(lease, SHERD_RECORD_SERIALS, seed), 0);
+    random_map_small(map, &seed);
+
+    struct sherd_lease_value value = {
+        .bytes = {bytes, sherd_map_encode(map, bytes, sizeof(bytes))},
+          .live = 1
+    };
+    assert_int_not_equal(value.bytes.size, 0);
+    assert_int_equal(sherd_lease_swap(lease, SHERD_RECORD_MAP, value), 0);
+    free(map);
+}
+
+static uint64_t hash_of_map(struct sherd_lease *lease)
+{
+    uint8_t *bytes = NULL;
+    size_t size = 0;
+    uint64_t live = 0;
+
+    assert_int_equal(sherd_lease_read(lease, SHERD_RECORD_MAP, &bytes, &size, &live), 0);
+    assert_int_equal(live, 1);
+
+    uint64_t hash = sherd_map_hash((struct sherd_bytes){bytes, size});
+    free(bytes);
+    return hash;
+}
+
+static int move_all(struct rig *rig, struct sherd_lease *lease)
+{
+    struct sherd_lease *target = open_target(rig);
+    uint64_t term = 0;
+    int rc = sherd_lease_acquire(lease, 3, &term);
+
+    steps_left = stop_at;
+    if (rc == 0) rc = sherd_lease_move_begin(lease, target, 3);
+    return rc == 0 ? sherd_lease_move_finish(lease, target, 3) : rc;
+}
+
+/* Returns false once the child has no such step. */
+static bool interrupt_move(struct rig *rig)
+{
+    struct sherd_lease *target = open_target(rig);
+    int result = 0;
+
+    rig_take(rig->first, 1);
+    write_state(rig->first, 5);
+    sherd_lease_release(rig->first);
+
+    uint64_t hash = hash_of_map(rig->first);
+    rig_spawn(rig, 0, move_all);
+
+    bool was_stopped = rig_await_stop(rig, 0, &result);
+    assert_int_equal(result, 0);
+    if (was_stopped) rig_end(rig, 0, SIGKILL);
+    rig_take(rig->first, 1);
+    if (!rig_look(rig->first).has_moved) {
+        assert_false(rig_look(target).has_map);
+        assert_int_equal(sherd_lease_move_finish(rig->first, target, 1), -EINVAL);
+        assert_int_equal(sherd_lease_move_begin(rig->first, target, 1), 0);
+    }
+    rig_number(rig->first, SHERD_RECORD_USERS);
+    assert_int_equal(rig_write_number(rig->first, SHERD_RECORD_USERS, 6), -ESTALE);
+    assert_int_equal(sherd_lease_renew(rig->first), -ESTALE);
+    assert_int_equal(sherd_lease_move_finish(rig->second, target, 2), 0);
+    assert_false(rig_look(rig->second).has_map);
+    assert_int_equal(rig_look(target).term, 0);
+    assert_int_equal(hash_of_map(target), hash);
+    assert_int_equal(rig_number(target, SHERD_RECORD_USERS), 5);
+    assert_int_equal(rig_number(target, SHERD_RECORD_SERIALS), 5);
+    sherd_lease_close(target);
+    return was_stopped;
+}
+
+static void test_a_move_survives_a_crash_at_every_step(void **state)
+{
+    struct rig *rig = *state;
+
+    for (stop_at = 1; interrupt_move(rig); stop_at++) {
+        folder_remove(rig->parent);
+        assert_int_equal(sherd_directory_make(rig->conf.keeper_dir), 0);
+    }
+    assert_true(stop_at > 20);
+}
+
+static void test_a_move_leaves_another_cluster_alone(void **state)
+{
+    struct rig *rig = *state;
+    struct sherd_lease *target = open_target(rig);
+
+    rig_take(rig->first, 1);
+    write_state(rig->first, 5);
+    assert_int_equal(sherd_lease_move_begin(rig->first, target, 1), 0);
+    rig_take(target, 9);
+    assert_int_equal(sherd_lease_move_finish(rig->first, target, 1), -EBUSY);
+    write_state(target, 6);
+    sherd_lease_release(target);
+
+    uint64_t hash = hash_of_map(target);
+    assert_int_equal(sherd_lease_move_finish(rig->first, target, 1), -EEXIST);
+    assert_int_equal(unlink(path_of(rig, "moved")), 0);
+    rig_take(rig->first, 1);
+    assert_int_equal(sherd_lease_move_begin(rig->first, target, 1), -EEXIST);
+    assert_int_equal(sherd_lease_renew(rig->first), 0);
+    assert_true(rig_look(rig->first).has_map);
+    assert_int_equal(hash_of_map(target), hash);
+    assert_int_equal(rig_number(target, SHERD_RECORD_USERS), 6);
+    sherd_lease_close(target);
+}
+
 #define WITH_RIG(test) cmocka_unit_test_setup_teardown(test, setup, rig_teardown)
 
 int main(void)
@@ -190,6 +319,8 @@ int main(void)
         WITH_RIG(test_a_copied_lease_is_no_second_one),
         WITH_RIG(test_a_release_without_leases_is_kept_out),
         WITH_RIG(test_only_a_folder_opens),
+        WITH_RIG(test_a_move_survives_a_crash_at_every_step),
+        WITH_RIG(test_a_move_leaves_another_cluster_alone),
     };
 
     return cmocka_run_group_tests_name("folder", tests, NULL, NULL) +
