@@ -97,6 +97,18 @@ static void test_only_what_was_read_is_swapped(void **state)
     assert_int_equal(rig_number(rig->second, SHERD_RECORD_MAP), 20);
 }
 
+static void test_each_key_has_its_own_users(void **state)
+{
+    struct rig *rig = *state;
+
+    sherd_lease_name_users(rig->first, "users.0123456789abcdef");
+    rig_take(rig->first, 1);
+    assert_int_equal(rig_write_number(rig->first, SHERD_RECORD_USERS, 5), 0);
+    assert_int_equal(rig_number(rig->second, SHERD_RECORD_USERS), 0);
+    sherd_lease_name_users(rig->second, "users.0123456789abcdef");
+    assert_int_equal(rig_number(rig->second, SHERD_RECORD_USERS), 5);
+}
+
 static void test_sizes_and_live(void **state)
 {
     static const struct {
@@ -247,6 +259,7 @@ int lease_suite_run(enum sherd_lease_kind kind, const struct sherd_conf *conf)
         WITH_RIG(test_one_holder_at_a_time),
         WITH_RIG(test_a_challenge_is_for_one_term),
         WITH_RIG(test_only_what_was_read_is_swapped),
+        WITH_RIG(test_each_key_has_its_own_users),
         WITH_RIG(test_sizes_and_live),
         WITH_RIG(test_a_lease_lasts_while_it_is_renewed),
         WITH_RIG(test_a_killed_holder_loses_nothing),

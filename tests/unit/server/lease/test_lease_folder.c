@@ -38,11 +38,41 @@ static void step(void)
         return __real_##name arguments;          \
     }
 
-STEP_BEFORE(fsync, (int fd), (fd))
 STEP_BEFORE(close, (int fd), (fd))
 STEP_BEFORE(unlink, (const char *path), (path))
 STEP_BEFORE(mkdir, (const char *path, mode_t mode), (path, mode))
-STEP_BEFORE(rename, (const char *from, const char *to), (from, to))
+
+/* The order in which things became durable: f a file, r its new name, d a directory. */
+static char order[16];
+static char broken; /* the letter whose call fails */
+
+static bool note(char letter)
+{
+    size_t size = strlen(order);
+
+    step();
+    if (size + 1 < sizeof(order)) order[size] = letter;
+    if (letter == broken) errno = EIO;
+    return letter != broken;
+}
+
+int __real_fsync(int fd);
+int __wrap_fsync(int fd);
+int __real_rename(const char *from, const char *to);
+int __wrap_rename(const char *from, const char *to);
+
+int __wrap_fsync(int fd)
+{
+    struct stat status;
+
+    if (fstat(fd, &status) < 0) return -1;
+    return note(S_ISDIR(status.st_mode) ? 'd' : 'f') ? __real_fsync(fd) : -1;
+}
+
+int __wrap_rename(const char *from, const char *to)
+{
+    return note('r') ? __real_rename(from, to) : -1;
+}
 
 uint64_t __real_sherd_clock_now_us(void);
 uint64_t __wrap_sherd_clock_now_us(void);
@@ -136,6 +166,71 @@ static void test_interrupted_in_an_empty_folder(void **state)
         rig->shared->acknowledged = 0;
     }
     assert_true(stop_at > 10);
+}
+
+/* The files */
+
+static void test_durable_in_order(void **state)
+{
+    struct rig *rig = *state;
+    uint64_t number = 0;
+
+    rig_take(rig->second, 2);
+    sherd_lease_release(rig->second);
+    memset(order, 0, sizeof(order));
+    rig_take(rig->first, 1);
+    assert_string_equal(order, "rd"); /* the predecessor's last rename too */
+    for (const char *letter = "frd"; *letter; letter++) {
+        memset(order, 0, sizeof(order));
+        assert_int_equal(rig_write_number(rig->first, SHERD_RECORD_MAP, 7), 0);
+        assert_string_equal(order, "frd");
+        broken = *letter;
+        assert_int_equal(rig_write_number(rig->first, SHERD_RECORD_MAP, 8), -EIO);
+        broken = 0;
+        assert_int_equal(rig_number(rig->second, SHERD_RECORD_MAP), *letter == 'd' ? 8 : 7);
+    }
+    broken = 'f'; /* What is found, such as a copy from a backup, is made durable as well. */
+    assert_int_equal(rig_read_number(rig->second, SHERD_RECORD_MAP, &number), -EIO);
+    broken = 0;
+}
+
+static void expect_damage(struct rig *rig)
+{
+    uint64_t number = 0;
+
+    assert_int_equal(rig_read_number(rig->second, SHERD_RECORD_MAP, &number), -EBADMSG);
+}
+
+static void test_every_damage_is_seen(void **state)
+{
+    struct rig *rig = *state;
+    uint8_t data[256];
+
+    rig_take(rig->first, 1);
+    assert_int_equal(mkdir(path_of(rig, "map"), 0700), 0);
+    expect_damage(rig);
+    assert_int_equal(rmdir(path_of(rig, "map")), 0);
+    assert_int_equal(rig_write_number(rig->first, SHERD_RECORD_MAP, 0), 0);
+
+    int fd = open(path_of(rig, "map"), O_RDWR);
+    ssize_t size = read(fd, data, sizeof(data));
+    assert_in_range(size, 1, sizeof(data) - 1);
+    for (ssize_t i = 0; i < size; i++) {
+        data[i] ^= 1;
+        assert_int_equal(pwrite(fd, data, (size_t)size, 0), size);
+        expect_damage(rig);
+        data[i] ^= 1;
+        assert_int_equal(pwrite(fd, data, (size_t)size, 0), size);
+        assert_int_equal(rig_number(rig->second, SHERD_RECORD_MAP), 0);
+        assert_int_equal(ftruncate(fd, i), 0);
+        expect_damage(rig);
+    }
+    assert_int_equal(pwrite(fd, data, (size_t)size, 0), size);
+    assert_int_equal(ftruncate(fd, size + 1), 0);
+    expect_damage(rig);
+    assert_int_equal(ftruncate(fd, 1LL << 40), 0); /* without reading all of it */
+    expect_damage(rig);
+    close(fd);
 }
 
 /* The folder */
@@ -292,10 +387,12 @@ static void test_a_move_leaves_another_cluster_alone(void **state)
     rig_take(rig->first, 1);
     write_state(rig->first, 5);
     assert_int_equal(sherd_lease_move_begin(rig->first, target, 1), 0);
-    rig_take(target, 9);
+
+    struct sherd_lease *other = open_target(rig);
+    rig_take(other, 9);
     assert_int_equal(sherd_lease_move_finish(rig->first, target, 1), -EBUSY);
-    write_state(target, 6);
-    sherd_lease_release(target);
+    write_state(other, 6);
+    sherd_lease_close(other);
 
     uint64_t hash = hash_of_map(target);
     assert_int_equal(sherd_lease_move_finish(rig->first, target, 1), -EEXIST);
@@ -316,6 +413,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH_RIG(test_interrupted_at_every_step),
         WITH_RIG(test_interrupted_in_an_empty_folder),
+        WITH_RIG(test_durable_in_order),
+        WITH_RIG(test_every_damage_is_seen),
         WITH_RIG(test_a_copied_lease_is_no_second_one),
         WITH_RIG(test_a_release_without_leases_is_kept_out),
         WITH_RIG(test_only_a_folder_opens),
