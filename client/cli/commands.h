@@ -32,6 +32,8 @@ extern const struct cli_command cli_user_token;
 extern const struct cli_command cli_user_add, cli_user_rotate, cli_user_revoke, cli_user_list;
 /* status.c, top.c, du.c, recover.c */
 extern const struct cli_command cli_status, cli_top, cli_du, cli_recover;
+/* keeper.c */
+extern const struct cli_command cli_keeper_migrate;
 /* completion.c */
 extern const struct cli_command cli_completion;
 
