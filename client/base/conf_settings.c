@@ -82,6 +82,16 @@ enum sherd_setting_id sherd_setting_find(const char *name)
     return id;
 }
 
+const char *sherd_conf_how_to_change(const char *name)
+{
+    if (strcmp(name, "code") == 0 || strcmp(name, "partitions") == 0 ||
+        strcmp(name, "cluster") == 0)
+        return "it is fixed when the cluster is made";
+    if (strcmp(name, "nodes") == 0 || strncmp(name, "etcd", strlen("etcd")) == 0)
+        return "change it in the servers' files, and send them SIGHUP";
+    return "change it in the file, and restart";
+}
+
 static int parse_trimmed(enum sherd_setting_id id, const char *text, uint64_t *value)
 {
     for (const struct word *word = table[id].words; word && word->text; word++) {

@@ -21,6 +21,9 @@ bool sherd_setting_is_named(const char *name, const char *text);
 /* Returns the setting of that name, or SHERD_SETTINGS. */
 enum sherd_setting_id sherd_setting_find(const char *name);
 
+/* For any other setting of the file: what an operator does to change it, as part of a sentence. */
+const char *sherd_conf_how_to_change(const char *name);
+
 /* Returns 0, or -EINVAL if `text` is no value that the setting allows. */
 int sherd_setting_parse(enum sherd_setting_id id, const char *text, uint64_t *value);
 

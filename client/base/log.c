@@ -22,8 +22,9 @@ static const char *const level_names[] = {"error", "warn", "info", "debug"};
 
 /* Set while there is one thread. */
 static const char *log_name = "sherd";
-static int log_level = SHERD_LOG_INFO;
 static bool is_log_json;
+
+static _Atomic int log_level = SHERD_LOG_INFO;
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* two must not count on the same room */
 static unsigned long dropped;                            /* since the last line; under the lock */
@@ -39,6 +40,8 @@ void log_configure(int level, bool is_json)
     log_level = level;
     is_log_json = is_json;
 }
+
+void log_set_level(int level) { log_level = level; }
 
 bool log_is_json(void) { return is_log_json; }
 

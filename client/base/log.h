@@ -17,6 +17,9 @@ void log_init(const char *name, int level);
 /* Changes the level and the format, likewise before the first thread starts. */
 void log_configure(int level, bool is_json);
 
+/* Any thread, at any time. */
+void log_set_level(int level);
+
 bool log_is_json(void);
 
 void log_error(const char *format, ...) __attribute__((format(printf, 1, 2)));

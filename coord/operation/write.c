@@ -193,6 +193,8 @@ static void on_write_dead(struct sherd_turn *t)
         op->damaged_attempts++;
     if (sherd_env_is_denied(t->env, w->voters, w->denied, least_voters(op))) {
         sherd_op_finish(t, SHERD_DENIED);
+    } else if (w->reason == SHERD_REASON_DISABLED) {
+        sherd_op_finish(t, SHERD_DISABLED);
     } else if (w->reason == SHERD_REASON_FULL && !may_wait_for_room(t)) {
         sherd_op_finish(t, SHERD_FULL);
     } else if (w->reason == SHERD_REASON_DAMAGED && !may_send_again(op)) {

@@ -50,10 +50,15 @@ struct sherd_unread *sherd_unread_new(uint64_t bytes_max)
 
     if (!u) return NULL;
     u->references = 1;
+    sherd_unread_limit(u, bytes_max);
+    return u;
+}
+
+void sherd_unread_limit(struct sherd_unread *u, uint64_t bytes_max)
+{
     u->bytes_max = MAX(bytes_max, TOTAL_BYTES_MIN);
     u->urgent_bytes = u->bytes_max + u->bytes_max / 2;
     u->connection_bytes_max = MIN(u->bytes_max / 2, CONNECTION_BYTES_MAX);
-    return u;
 }
 
 void sherd_unread_free(struct sherd_unread *u)

@@ -26,6 +26,9 @@ struct sherd_unread;
  * answer of any size, and beyond that small ones. Returns NULL if there is no memory. */
 struct sherd_unread *sherd_unread_new(uint64_t bytes_max);
 
+/* Changes the limit of the total. */
+void sherd_unread_limit(struct sherd_unread *u, uint64_t bytes_max);
+
 /* Receipts may outlive this call. `u` may be NULL. */
 void sherd_unread_free(struct sherd_unread *u);
 

@@ -18,6 +18,7 @@
 #include "server/recovery/recovery.h"
 #include "server/recovery/sweep.h"
 #include "server/recovery/user_exchange.h"
+#include "server/settings/reload.h"
 
 enum {
     WINDOW_BYTES_MAX = 64 << 20,
@@ -48,6 +49,7 @@ struct sherd_background {
     struct sherd_compare compare;
     struct sherd_census census;
     struct sherd_user_exchange user_exchange;
+    uint64_t reload_count; /* that the report reflects */
     uint64_t started_ms;
     uint64_t heard_ms;    /* when another node could be reached last */
     uint64_t heard_clock; /* ... as a clock of ballots, LOOKBACK_MS before */
@@ -152,6 +154,22 @@ static bool is_keeper_ours(const struct sherd_background *b)
     return b->access->credential || (b->heartbeat.is_heard && !b->heartbeat.is_refused);
 }
 
+/* The service decides on the node's own settings. The shared ones of its file go to the keeper. */
+static void follow_settings(struct sherd_background *b)
+{
+    const struct sherd_signals *signals = b->turn.signals;
+    uint64_t reload_count = sherd_reload_count();
+    struct sherd_settings configured;
+
+    b->jobs.spare_bytes = atomic_load(&signals->spare_bytes);
+    sherd_recovery_tune(b->recovery, atomic_load(&signals->recovery_rate_bytes),
+                        b->jobs.spare_bytes);
+    sherd_compare_switch(&b->compare, atomic_load(&signals->scrub_rate_bytes) != 0);
+    if (reload_count == b->reload_count || !sherd_reload_settings(&configured)) return;
+    b->reload_count = reload_count;
+    b->sealed.report.configured = sherd_settings_shared(&configured);
+}
+
 static uint32_t run_turn(struct sherd_background *b)
 {
     struct sherd_turn *t = &b->turn;
@@ -162,6 +180,7 @@ static uint32_t run_turn(struct sherd_background *b)
     t->now_ms = t->now_us / 1000;
     t->wall_ms = sherd_engine_time_ms(t->engine);
     if (t->wall_ms == 0) t->wall_ms = sherd_clock_wall_ms_now(); /* before the first answer */
+    follow_settings(b);
     note_absence(b);
     note_reached(b);
     note_clocks(b);
@@ -258,6 +277,7 @@ int sherd_background_start(const struct sherd_conf *conf, struct sherd_access *a
     sherd_sealed_init(&b->sealed, (uint16_t)conf->self, life->incarnation);
     b->sealed.report.endpoint = sherd_newcomer_hash(conf->nodes[conf->self].endpoint);
     b->sealed.report.is_store_lost = conf->is_store_lost;
+    b->sealed.report.configured = sherd_settings_shared(&conf->settings);
     sherd_compare_init(&b->compare, conf->scrub_rate_bytes != 0);
     rc = open_engine(b, zmq_context, life->spare_bytes);
     if (rc == 0)
@@ -265,7 +285,6 @@ int sherd_background_start(const struct sherd_conf *conf, struct sherd_access *a
     if (rc == 0) rc = sherd_sweep_new(&b->sweep);
     if (rc == 0) {
         b->jobs.engine = b->turn.engine;
-        b->jobs.spare_bytes = life->spare_bytes;
         b->turn.jobs = &b->jobs;
         b->turn.progress = progress;
         b->turn.signals = signals;

@@ -14,6 +14,8 @@ enum {
 /* What the answers that arrive are to. */
 enum { NOBODY_ASKED, OWN_ASKED, ALL_ASKED };
 
+void sherd_compare_switch(struct sherd_compare *c, bool on) { c->on = on; }
+
 void sherd_compare_init(struct sherd_compare *c, bool on)
 {
     *c = (struct sherd_compare){.on = on};

@@ -32,6 +32,7 @@ struct sherd_compare {
 };
 
 void sherd_compare_init(struct sherd_compare *c, bool on);
+void sherd_compare_switch(struct sherd_compare *c, bool on);
 void sherd_compare_turn(struct sherd_compare *c, const struct sherd_sealed *sealed,
                         const struct sherd_turn *t);
 

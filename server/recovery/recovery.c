@@ -72,15 +72,23 @@ struct sherd_recovery {
 
 static const char *const task_names[] = {"idle", "rebuild", "scan", "catch-up"};
 
+void sherd_recovery_tune(struct sherd_recovery *r, uint64_t rate_bytes, uint64_t spare_bytes)
+{
+    r->passes_fitting = 1 + spare_bytes / PASS_BYTES;
+    if (rate_bytes != 0) r->passes_fitting = MIN(r->passes_fitting, PASSES_CAPPED_MAX);
+    if (rate_bytes == r->tools.throttle.rate.bytes_per_second) return;
+    /* A debt or a rest that was due to a low rate would hold up a higher one. */
+    r->tools.throttle.rate =
+        (struct sherd_rate){.bytes_per_second = rate_bytes, .burst_ms = BURST_MS};
+    sherd_throttle_forget(&r->tools.throttle);
+}
+
 int sherd_recovery_new(uint64_t rate_bytes, uint64_t spare_bytes, struct sherd_recovery **out)
 {
     struct sherd_recovery *r = calloc(1, sizeof(*r));
 
     if (!r) return -ENOMEM;
-    r->passes_fitting = 1 + spare_bytes / PASS_BYTES;
-    if (rate_bytes != 0) r->passes_fitting = MIN(r->passes_fitting, PASSES_CAPPED_MAX);
-    r->tools.throttle.rate =
-        (struct sherd_rate){.bytes_per_second = rate_bytes, .burst_ms = BURST_MS};
+    sherd_recovery_tune(r, rate_bytes, spare_bytes);
     for (unsigned i = 0; i < PASSES_MAX; i++)
         r->passes[i].tools = &r->tools;
     *out = r;

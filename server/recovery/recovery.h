@@ -14,6 +14,8 @@ struct sherd_recovery;
 /* `rate_bytes`: of shards made anew, a second; 0: no cap. With few `spare_bytes` of memory
  * fewer partitions are worked on at once. */
 int sherd_recovery_new(uint64_t rate_bytes, uint64_t spare_bytes, struct sherd_recovery **out);
+/* Changes both. Passes that run go on, at the new rate. */
+void sherd_recovery_tune(struct sherd_recovery *r, uint64_t rate_bytes, uint64_t spare_bytes);
 /* Before the engine is closed, which must not be polled any more. NULL is allowed. */
 void sherd_recovery_free(struct sherd_recovery *r);
 

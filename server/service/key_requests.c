@@ -280,6 +280,8 @@ void sherd_key_requests_serve(struct sherd_key_requests *k, struct sherd_request
 {
     if (r->kind == SHERD_RECALL) {
         on_recall(k, r, reply);
+    } else if (sherd_partitions_forbids(k->partitions, r)) {
+        sherd_replies_add_small(k->replies, r, SHERD_NACK, SHERD_REASON_DISABLED, reply);
     } else if (fits_reply(k, r, reply)) {
         on_key(k, r, is_local, frame, reply);
     } else {

@@ -176,6 +176,9 @@ struct sherd_store_ops {
     /* The part of stats.shards and stats.shard_bytes that is of this partition. */
     struct sherd_store_shards (*shards)(const struct sherd_store *s, uint16_t partition);
 
+    /* Changes max_bytes of a store on disk. What is there stays. NULL: it has no files. */
+    void (*limit_files)(struct sherd_store *s, uint64_t max_bytes);
+
     /* The next four are for stores in memory; NULL: this one has none of them. */
 
     /* Changes bytes_max; for ordinary values it counts as `withheld` less. What is there stays. */

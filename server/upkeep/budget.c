@@ -102,6 +102,7 @@ void sherd_budget_set(struct sherd_budget *b, uint64_t bytes)
 {
     if (bytes == 0) bytes = default_memory();
     b->bytes = bytes;
+    b->due_ms = 0;
     b->spare = bytes / SPARE_SHARE;
     b->messages_max = bytes / BYTES_A_MESSAGE + 1;
     b->window = bytes / WINDOW_SHARE;

@@ -41,7 +41,7 @@ struct sherd_budget {
 };
 
 /* Sets the budget, its shares, and the options of malloc. 0 stands for three quarters of what the
- * machine, the control groups and the limit on addresses allow. */
+ * machine, the control groups and the limit on addresses allow. It may be called again. */
 void sherd_budget_set(struct sherd_budget *b, uint64_t bytes);
 
 /* Keeps the process within the budget; cheap in most turns. */

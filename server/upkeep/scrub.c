@@ -20,11 +20,16 @@ static void keep_place(struct sherd_scrub *scrub, const struct sherd_store_key *
     scrub->at.key = (struct sherd_bytes){scrub->key, key->key.size};
 }
 
-/* Anywhere: a round may take longer than the process lives, and must not always miss the same. */
-void sherd_scrub_begin(struct sherd_scrub *scrub, uint64_t bytes_per_second)
+void sherd_scrub_set_rate(struct sherd_scrub *scrub, uint64_t bytes_per_second)
 {
     scrub->rate =
         (struct sherd_rate){.bytes_per_second = bytes_per_second, .burst_ms = 2 * SHERD_TICK_MS};
+}
+
+/* Anywhere: a round may take longer than the process lives, and must not always miss the same. */
+void sherd_scrub_begin(struct sherd_scrub *scrub, uint64_t bytes_per_second)
+{
+    sherd_scrub_set_rate(scrub, bytes_per_second);
     if (bytes_per_second != 0)
         scrub->at.partition = (uint16_t)(scrub->clock->now_ms % scrub->partitions->count);
 }

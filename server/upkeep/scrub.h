@@ -26,6 +26,9 @@ struct sherd_scrub {
 /* Once the partitions are known. A rate of 0 turns the scrub off. */
 void sherd_scrub_begin(struct sherd_scrub *scrub, uint64_t bytes_per_second);
 
+/* The scrub goes on where it is. */
+void sherd_scrub_set_rate(struct sherd_scrub *scrub, uint64_t bytes_per_second);
+
 /* In each tick: does as much as the rate and the time allow. */
 void sherd_scrub_step(struct sherd_scrub *scrub);
 

@@ -541,6 +541,11 @@ static void lmdb_close(struct sherd_store *s)
     free_store(m);
 }
 
+static void lmdb_limit_files(struct sherd_store *s, uint64_t max_bytes)
+{
+    ((struct sherd_lmdb *)s)->space.limit_bytes = max_bytes;
+}
+
 const struct sherd_store_ops sherd_lmdb_ops = {
     .load = lmdb_load,
     .expect = lmdb_expect,
@@ -554,6 +559,7 @@ const struct sherd_store_ops sherd_lmdb_ops = {
     .fetch = lmdb_fetch,
     .sync = lmdb_sync,
     .fault = lmdb_fault,
+    .limit_files = lmdb_limit_files,
     .has_undecided = lmdb_has_undecided,
     .shards = lmdb_shards,
     .stats = lmdb_stats,

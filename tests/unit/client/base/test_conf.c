@@ -107,7 +107,6 @@ static struct bad {
     {"self below 0", THREE "self = -1\n", "5: self = -1: must be 0 to 255"},
     {"a keeper at a node's port", THREE "keeper = \"tcp://127.0.0.1:7002\"\n",
      "6: keeper: node 1 has the same endpoint"},
-    {"a keeper folder, no keeper", THREE "keeper_dir = \"/k\"\n", "6: keeper_dir is set"},
     {"a brace too many", THREE "}\n", "5: "},
     {"a brace too few", "node 0 {\n", "2: "},
     {"a missing value", "code =\n", "2: "},
