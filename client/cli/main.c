@@ -50,7 +50,9 @@ static const struct cli_command *const commands[] = {
     &cli_txn_resolve,  &cli_txn,          &cli_watch,
     &cli_user_add,     &cli_user_list,    &cli_user_rotate,
     &cli_user_revoke,  &cli_user_token,   &cli_keeper_migrate,
-    &cli_completion,   &help_command,     &version_command,
+    &cli_config_list,  &cli_config_get,   &cli_config_set,
+    &cli_config_unset, &cli_completion,   &help_command,
+    &version_command,
 };
 
 /* How many of the words name the command: 0, 1 or 2. */
@@ -169,6 +171,7 @@ static const struct group {
     const char *name, *question;
 } groups[] = {
     {"cluster", "what of the cluster: init, up, down, list, kill, start or wipe?"},
+    {"config",  "what of the settings: list, get, set or unset?"                 },
     {"keeper",  "what of the keeper: migrate?"                                   },
     {"ns",      "what of the namespaces: list, show, create, set or drop?"       },
     {"user",    "what of the users: add, list, rotate, revoke or token?"         },

@@ -20,6 +20,7 @@
 #include "server/service/requests.h"
 #include "server/service/turn_limit.h"
 #include "server/upkeep/scan.h"
+#include "server/upkeep/tuning.h"
 
 enum {
     TURN_MESSAGES = 128,           /* of a turn: bounds the latency of answers, shares one sync */
@@ -62,6 +63,7 @@ struct sherd_service {
     struct sherd_load load;
     struct sherd_scan scan;
     struct sherd_scrub scrub;
+    struct sherd_tuning tuning;
     struct sherd_changes changes;
     struct sherd_large_values large;
     struct sherd_replies replies;
@@ -151,6 +153,14 @@ static void init_upkeep(struct sherd_service *s, struct sherd_signals *signals)
         .load = &s->load,
         .records = &s->node.records,
     };
+    s->tuning = (struct sherd_tuning){
+        .partitions = &s->node.partitions,
+        .stores = &s->node.stores,
+        .queues = &s->node.queues,
+        .budget = &s->budget,
+        .scrub = &s->scrub,
+        .signals = signals,
+    };
 }
 
 static void init_requests(struct sherd_service *s, const struct sherd_conf *conf,
@@ -188,6 +198,7 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
         .queues = &s->node.queues,
         .budget = &s->budget,
         .scrub = &s->scrub,
+        .settings = &s->tuning.settings,
         .activity = &s->activity,
         .counters = &s->node.counters,
     };
@@ -250,6 +261,12 @@ static void init_raft(struct sherd_service *s)
     };
 }
 
+static void fit_credit(struct sherd_service *s)
+{
+    s->credit.window = s->budget.window;
+    s->credit.grants.bytes_max = s->budget.spare;
+}
+
 /* Opens the stores, and sets what depends on the budget or on what they hold. */
 static int open_node(struct sherd_service *s)
 {
@@ -257,9 +274,7 @@ static int open_node(struct sherd_service *s)
 
     s->node.clock.now_ms = sherd_clock_now_us() / 1000;
     sherd_budget_set(&s->budget, s->conf->max_memory_bytes);
-    s->credit.window = s->budget.window;
-    s->credit.grants.bytes_max = s->budget.spare;
-    s->budget.unread = s->unread = sherd_unread_new(s->budget.spare);
+    s->budget.unread = s->tuning.unread = s->unread = sherd_unread_new(s->budget.spare);
     if (!s->unread) {
         log_error("no memory left");
         return -ENOMEM;
@@ -267,7 +282,9 @@ static int open_node(struct sherd_service *s)
     rc = sherd_local_node_open(&s->node, s->conf, s->access->credential, s->budget.bytes);
     if (rc < 0) return rc;
     sherd_caches_fit(&s->caches);
-    sherd_scrub_begin(&s->scrub, s->conf->scrub_rate_bytes);
+    sherd_tuning_begin(&s->tuning, s->conf);
+    sherd_tuning_follow(&s->tuning); /* the map that the store has kept */
+    fit_credit(s);
     return 0;
 }
 
@@ -616,6 +633,7 @@ static int turn(struct sherd_service *s)
     local = take_messages(s, &s->inproc);
     tcp = local < 0 ? local : take_messages(s, &s->tcp);
     if (tcp < 0) return tcp;
+    if (sherd_tuning_follow(&s->tuning)) fit_credit(s);
     sherd_budget_fit(&s->budget);
     sherd_eviction_relieve(&s->eviction);
     tick(s); /* what it changes shares the sync */

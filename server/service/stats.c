@@ -315,6 +315,7 @@ char *sherd_node_stats_json(const struct sherd_node_stats *s, const struct sherd
     json_object_set_new(out, "counters", counters_json(s));
     json_object_set_new(out, "recovery", recovery_json(s));
     json_object_set_new(out, "scrub", scrub_json(s));
+    if (s->settings) json_object_set_new(out, "settings", sherd_effective_json(s->settings));
     json_object_set_new(out, "unreached", unreached_json(s));
     json_object_set_new(out, "namespaces",
                         sherd_namespace_stats_json(s->partitions, s->stores, rights));

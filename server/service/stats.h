@@ -16,6 +16,7 @@
 #include "server/node/stores.h"
 #include "server/node/work_queues.h"
 #include "server/service/activity.h"
+#include "server/settings/effective.h"
 #include "server/upkeep/budget.h"
 #include "server/upkeep/scrub.h"
 
@@ -32,6 +33,7 @@ struct sherd_node_stats {
     const struct sherd_work_queues *queues;
     const struct sherd_budget *budget;
     const struct sherd_scrub *scrub;
+    const struct sherd_effective *settings; /* may be NULL */
     const struct sherd_activity *activity;
     const struct sherd_counters *counters;
 };
