@@ -95,10 +95,9 @@ prints "tcp://127.0.0.1:$((base_port + 2))"
 
 echo "== the client's file lacks a node, and has another code"
 sed '/^node 2/d; s/2+1/1+1/' "$SHERD_CONF" >"$work/old.conf"
-expect 5 sherd status --conf "$work/old.conf"
-prints 'the cluster has 3 nodes, but this file lists only 2'
+expect 0 sherd status --conf "$work/old.conf" --wait 60
+prints "2 tcp://127.0.0.1:$((base_port + 2))"
 prints 'code 2+1'
-prints '? degraded'
 
 echo '== another server calls itself node 1'
 serve 1 '/^node 1/s/127.0.0.1/127.0.0.2/; s/\.state"/.other"/' --store-lost
