@@ -19,7 +19,7 @@ memcached() {
         "$MEMCACHED_PORT" "$user $(password_of "$user")"
 }
 
-raft_up 1 --secure
+raft_up --secure
 
 echo "== namespaces"
 prints raft

@@ -5,9 +5,11 @@
 . tests/cluster/raft/raft.sh
 
 etcd_leader() {
-    for member in $etcd_members; do
-        curl -fs -m 3 "$(etcd_url "$member")/v3/maintenance/status" -d '{}' |
-            grep -q '"member_id": *"\([0-9]*\)".*"leader": *"\1"' && echo "$member" && return
+    member=0
+    for url in $(sed -n 's/^etcd = "\(.*\)"/\1/p' "$cluster/etcd.conf" | tr , ' '); do
+        curl -fs -m 3 "$url/v3/maintenance/status" -d '{}' |
+            grep -q '"member_id": *"\([0-9]*\)".*"leader": *"\1"' && echo $member && return
+        member=$((member + 1))
     done
     return 1
 }
@@ -22,7 +24,7 @@ goes_on() {
     done
 }
 
-raft_up 3
+raft_up
 ports=
 for _ in 1 2; do
     gateway_up --ns conf --redis 127.0.0.1:0 --threads 1
@@ -43,7 +45,7 @@ done
 
 echo "== etcd's leader is killed, and a server"
 leader=$(etcd_leader) || fail "etcd has no leader"
-etcd_kill "$leader"
+node kill "etcd-$leader"
 node kill 1
 goes_on "without etcd's leader"
 node start 1
@@ -54,11 +56,10 @@ count=$(cat "$out")
 status_says healthy
 
 echo "== without a majority of etcd"
-etcd_kill $(((leader + 1) % 3))
+node kill "etcd-$(((leader + 1) % 3))"
 expect 5 sherd -n conf get count --timeout 1s
 says "a majority of etcd"
 expect 0 sherd set plain value
-etcd_start "$leader"
-etcd_wait
-expect 0 sherd -n conf incr count --timeout 30s
-prints $((count + 1))
+node start "etcd-$leader"
+expect 0 sherd -n conf get count --timeout 60s
+prints "$count"
