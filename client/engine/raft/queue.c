@@ -11,7 +11,7 @@ struct sherd_raft_entry {
     struct sherd_raft_task task; /* first */
     struct sherd_raft_queue *queue;
     struct sherd_op *op;
-    struct sherd_raft_entries *list;   /* blocked, ready or running */
+    struct sherd_raft_entries *list;   /* one of the queue's four */
     struct sherd_raft_entries *bucket; /* NULL for a read */
     TAILQ_ENTRY(sherd_raft_entry) link, bucket_link;
     uint8_t key[];
@@ -48,12 +48,12 @@ static void release_follower(struct sherd_raft_entry *e)
 
     while (at && !have_same_key(at, e))
         at = TAILQ_NEXT(at, bucket_link);
-    if (at) move_to(at, &e->queue->ready);
+    if (at && at->list == &e->queue->blocked) move_to(at, &e->queue->ready);
 }
 
 static void discard(struct sherd_raft_entry *e)
 {
-    if (e->bucket && e->list != &e->queue->blocked) release_follower(e);
+    if (e->bucket && !follows_a_write(e)) release_follower(e);
     if (e->bucket) TAILQ_REMOVE(e->bucket, e, bucket_link);
     move_to(e, NULL);
     sherd_raft_task_fini(&e->task);
@@ -106,31 +106,27 @@ static void on_task_done(struct sherd_raft_task *task, enum sherd_outcome outcom
     start_ready(q);
 }
 
-/* A caller's `done` may take any other entry away, so the late ones are first moved to the front,
- * where each can be found without a pointer that was kept across that call. */
-static void expire(struct sherd_raft_entries *list, uint64_t now_us)
+static void collect_late(struct sherd_raft_queue *q, struct sherd_raft_entries *list)
 {
-    struct sherd_raft_entries late = TAILQ_HEAD_INITIALIZER(late);
     struct sherd_raft_entry *e, *next;
 
     TAILQ_FOREACH_SAFE(e, list, link, next)
     {
-        if (e->task.deadline_us > now_us) continue;
-        TAILQ_REMOVE(list, e, link);
-        TAILQ_INSERT_TAIL(&late, e, link);
+        if (e->task.deadline_us <= q->relay->peers->now_us) move_to(e, &q->late);
     }
-    TAILQ_CONCAT(&late, list, link);
-    TAILQ_CONCAT(list, &late, link);
-    while ((e = TAILQ_FIRST(list)) != NULL && e->task.deadline_us <= now_us)
-        end(e, SHERD_TIMEOUT);
 }
 
+/* A caller's `done` may take any other entry away, so none is called during a walk of a list. */
 static void on_expiry(void *context)
 {
     struct sherd_raft_queue *q = context;
 
-    expire(&q->blocked, q->relay->peers->now_us);
-    expire(&q->ready, q->relay->peers->now_us);
+    collect_late(q, &q->blocked);
+    collect_late(q, &q->ready);
+    while (!TAILQ_EMPTY(&q->late)) {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): end() unlinks what it frees */
+        end(TAILQ_FIRST(&q->late), SHERD_TIMEOUT);
+    }
     start_ready(q);
 }
 
@@ -143,6 +139,7 @@ void sherd_raft_queue_init(struct sherd_raft_queue *q, struct sherd_relay *relay
     TAILQ_INIT(&q->blocked);
     TAILQ_INIT(&q->ready);
     TAILQ_INIT(&q->running);
+    TAILQ_INIT(&q->late);
     for (size_t i = 0; i < SHERD_RAFT_BUCKETS; i++)
         TAILQ_INIT(&q->writes[i]);
 }
@@ -212,7 +209,7 @@ void sherd_raft_queue_add(struct sherd_raft_queue *q, struct sherd_op *op,
 /* What this makes ready is started by the alarm, because nobody is called back outside a poll. */
 void sherd_raft_queue_forget(struct sherd_raft_queue *q, const struct sherd_op *op)
 {
-    struct sherd_raft_entries *lists[] = {&q->running, &q->ready, &q->blocked};
+    struct sherd_raft_entries *lists[] = {&q->running, &q->ready, &q->blocked, &q->late};
     struct sherd_raft_entry *e;
 
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {

@@ -18,6 +18,7 @@ struct sherd_raft_queue {
 
     struct sherd_raft_entries blocked; /* behind a write of their key */
     struct sherd_raft_entries ready, running;
+    struct sherd_raft_entries late; /* about to end with TIMEOUT; empty between turns */
     struct sherd_raft_entries
         writes[SHERD_RAFT_BUCKETS]; /* all, by the hash of the key, in order */
     size_t running_count;

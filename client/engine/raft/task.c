@@ -74,7 +74,8 @@ static void on_written(void *context, const struct sherd_raft_result *r)
         return;
     }
     if (t->op->kind != SHERD_OP_TAKE) t->yield.value.version = version_of(r->revision);
-    t->done(t, is_unmet && condition == SHERD_RAFT_ALWAYS ? SHERD_OK : r->outcome);
+    t->done(t, r->outcome == SHERD_NOT_FOUND && condition == SHERD_RAFT_ALWAYS ? SHERD_OK
+                                                                               : r->outcome);
 }
 
 /* To delete a key on the condition that it has no value is only to check that. */

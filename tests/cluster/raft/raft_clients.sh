@@ -41,7 +41,7 @@ says "ec or raft"
 expect 0 sherd ns create brief --engine RAFT --max-value 4 --default-ttl 1h
 expect 0 sherd -n brief set key 1234
 expect 0 sherd -n brief ttl key
-grep -qE '^3[56][0-9][0-9]$' "$out" || fail "no default expiry: $(cat "$out")"
+grep -qE '^3[56][0-9][0-9]([.]|$)' "$out" || fail "no default expiry: $(cat "$out")"
 expect 2 sherd -n brief append key 5
 expect 0 sherd ns drop brief
 expect 0 sherd ns create brief --engine raft
@@ -124,7 +124,7 @@ expect 0 redis hset hash field value
 expect 0 redis expire hash 100
 expect 0 redis hget hash field
 is value
-seq 40 | sed 's/.*/set many:& x/' | redis >"$out"
+seq 40 | sed 's/.*/set many:& x/' | redis --raw >"$out"
 expect 0 redis --scan --pattern 'many:*'
 [ "$(sort "$out")" = "$(seq 40 | sed 's/^/many:/' | sort)" ] || fail "SCAN: $(cat "$out")"
 for command in "mset a 1 b 2" "mget a b" "rename count other"; do

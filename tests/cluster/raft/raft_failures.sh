@@ -24,7 +24,7 @@ goes_on() {
     done
 }
 
-raft_up
+raft_up --store disk
 ports=
 for _ in 1 2; do
     gateway_up --ns conf --redis 127.0.0.1:0 --threads 1
