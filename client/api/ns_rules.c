@@ -16,7 +16,7 @@ bool sherd_ns_rules(struct sherd_client *c, uint32_t ns, struct sherd_ns_rules *
     *out = (struct sherd_ns_rules){
         .number = found->id + 1U,
         .value_max = sherd_maps_value_max(found),
-        .ttl_ms = found->ttl_ms,
+        .ttl_ms = sherd_map_default_ttl_ms(map, found),
         .engine = (enum sherd_ns_engine)found->strategy,
     };
     return true;

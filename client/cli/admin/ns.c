@@ -1,5 +1,6 @@
 /* ns.c - namespaces: keys of their own, with a code and rules of their own. */
 #include <bsd/string.h>
+#include <sherd/config.h>
 #include <string.h>
 
 #include "client/cli/commands.h"
@@ -318,11 +319,13 @@ static int change(const struct cli *cli, struct cli_session *s, const struct she
     return outcome == SHERD_OK ? 0 : fail(cli, ns, outcome);
 }
 
-/* A new one is like `default` where nothing is said. */
+/* A new one has the code of replication_factor, or else that of `default`. */
 static int begin(const struct cli *cli, struct cli_session *s, struct sherd_ns *ns)
 {
     struct sherd_ns all[SHERD_NS_MAX];
     size_t count = 0;
+    uint64_t copies = 0;
+    enum sherd_outcome outcome = SHERD_OK;
     int code;
 
     if (strlcpy(ns->name, cli->words[0], sizeof(ns->name)) >= sizeof(ns->name))
@@ -330,6 +333,10 @@ static int begin(const struct cli *cli, struct cli_session *s, struct sherd_ns *
     code = read_all(cli, s, all, &count);
     if (code != 0) return code;
     *ns = (struct sherd_ns){.k = all[0].k, .m = all[0].m};
+    if (sherd_config_get(s->client, SHERD_CONFIG_CLUSTER, "replication_factor", &copies,
+                         &outcome) == 0 &&
+        outcome == SHERD_OK && copies != 0)
+        *ns = (struct sherd_ns){.k = 1, .m = (uint8_t)(copies - 1)};
     strlcpy(ns->name, cli->words[0], sizeof(ns->name));
     return 0;
 }

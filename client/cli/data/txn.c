@@ -330,7 +330,7 @@ static int with_txn(struct script *s, int (*work)(struct script *s))
 
     if (code != 0) return code;
     s->client = session.client;
-    s->within_ms = session.timeout_ms;
+    s->within_ms = (uint32_t)s->cli->options.timeout_ms; /* 0: the cluster's transaction_timeout */
     rc = sherd_txn_begin(session.client, s->within_ms, &s->txn);
     code = rc < 0 ? cli_fail_errno(s->cli, rc) : work(s);
     sherd_txn_end(s->txn);
@@ -463,7 +463,7 @@ const struct cli_command cli_txn = {
         "If a command of it was killed, or still runs, 'commit' changes nothing (exit code 3).\n"
         "Each command needs the -n of 'begin'.\n"
         "'use' names the namespace of the keys that follow.\n"
-        "A script has 30 seconds, unless --timeout says otherwise; after 'begin' each command "
+        "A script has --timeout, or else transaction_timeout (30s); after 'begin' each command "
         "has.\n"
         "A VALUE is taken as it is, also '-'; put '--' before what may look like an option.\n"
         "'get' prints the value and a newline; only the newline if there is none. Without words:\n"

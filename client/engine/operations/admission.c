@@ -81,7 +81,10 @@ static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sh
     run->value = user->value;
     /* What is sherd's own (a chunk of a value) has no rules: its value has. */
     run->rules = (struct sherd_namespace){0};
-    if (ns && *(const uint8_t *)user->key.data != SHERD_OWN_KEY) run->rules = *ns;
+    if (ns && *(const uint8_t *)user->key.data != SHERD_OWN_KEY) {
+        run->rules = *ns;
+        run->rules.ttl_ms = sherd_map_default_ttl_ms(a->current->map, ns);
+    }
     if (ns) run->rules.compress = ns->compress;
     op->key = (struct sherd_bytes){run->key, sherd_key_in(ns_id, user->key, run->key)};
     op->goal = (uint8_t)plan.goal;

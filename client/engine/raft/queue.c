@@ -179,7 +179,7 @@ static struct sherd_raft_entry *new_entry(struct sherd_raft_queue *q, struct she
         .op = op,
         .key = {memcpy(e->key, key, key_size), key_size},
         .deadline_us = sherd_waiting_deadline_us(op),
-        .ttl_ms = ns->ttl_ms,
+        .ttl_ms = sherd_map_default_ttl_ms(q->relay->current->map, ns),
         .value_bytes_max = sherd_maps_value_max(ns),
         .done = on_task_done,
     };

@@ -255,6 +255,7 @@ static unsigned status_of(enum sherd_outcome outcome)
 {
     switch (outcome) {
     case SHERD_BAD_ARGUMENT:
+    case SHERD_DISABLED:
     case SHERD_UNSUPPORTED: return MHD_HTTP_BAD_REQUEST;
     case SHERD_DENIED: return MHD_HTTP_FORBIDDEN;
     case SHERD_NOT_FOUND:
