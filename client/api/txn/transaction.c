@@ -51,7 +51,7 @@ int sherd_txn_begin(struct sherd_client *c, uint32_t within_ms, struct sherd_txn
     if (!t) return -ENOMEM;
     t->client = c;
     t->begun_us = sherd_clock_now_us();
-    t->deadline = sherd_txn_deadline_in(within_ms);
+    t->deadline = sherd_txn_deadline_in(within_ms, c);
     t->cleanup = (struct sherd_client_cleanup){.run = free_txn, .context = t};
     sherd_client_add_cleanup(c, &t->cleanup);
     return 0;
@@ -204,6 +204,7 @@ int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcom
     }
     if (rc < 0) return rc;
     if (t->keys.states[item->index].writes) return read_own(item, outcome, value);
+    sherd_txn_deadline_follow_map(&t->deadline, t->client);
     op.ns = item->ns;
     op.timeout_ms = operation_ms(t);
     if (sherd_txn_deadline_has_passed(&t->deadline))
@@ -315,12 +316,19 @@ static void commit_all(struct sherd_txn *t)
     sherd_txn_precheck_start(&t->precheck, operation_ms(t));
 }
 
+static bool are_enabled(const struct sherd_engine *e)
+{
+    return sherd_map_setting(sherd_engine_map(e), SHERD_SETTING_ENABLE_TRANSACTIONS) != 0;
+}
+
 /* Why nothing need be tried; SHERD_OK: it is to be. */
 static enum sherd_outcome refuse(const struct sherd_txn *t)
 {
-    enum sherd_outcome outcome = sherd_engine_map_outcome(sherd_client_engine(t->client));
+    const struct sherd_engine *e = sherd_client_engine(t->client);
+    enum sherd_outcome outcome = sherd_engine_map_outcome(e);
 
     if (outcome != SHERD_OK) return outcome;
+    if (!are_enabled(e)) return SHERD_DISABLED;
     if (sherd_txn_deadline_has_passed(&t->deadline)) return SHERD_TIMEOUT;
     return t->is_contradictory ? SHERD_CONFLICT : SHERD_OK;
 }
@@ -335,8 +343,10 @@ static bool is_in_raft(struct sherd_client *c, uint32_t ns)
 static void start_commit(void *context)
 {
     struct sherd_txn *t = context;
-    enum sherd_outcome refusal = refuse(t);
 
+    sherd_txn_deadline_follow_map(&t->deadline, t->client);
+
+    enum sherd_outcome refusal = refuse(t);
     if (refusal != SHERD_OK || t->keys.count == 0)
         finish_without_blame(t, refusal);
     else if (is_alone(t) && !is_in_raft(t->client, t->keys.items[0]->ns))
@@ -355,7 +365,7 @@ int sherd_txn_submit(struct sherd_txn *t, sherd_done_fn *done, void *context)
     t->context = context;
     t->start = (struct sherd_alarm){.ring = start_commit, .context = t};
     /* With its namespace at hand no time is spent on a newer map: its operations ask for that. */
-    if (sherd_client_namespace(t->client) != 0)
+    if (sherd_client_namespace(t->client) != 0 && are_enabled(e))
         sherd_engine_set_alarm(e, &t->start, 0);
     else
         sherd_engine_await_map(e, &t->map_wait, operation_ms(t), start_commit, t);
@@ -394,7 +404,7 @@ int sherd_txn_run(struct sherd_client *c, uint32_t within_ms,
                   enum sherd_outcome (*work)(void *context, struct sherd_txn *t), void *context,
                   enum sherd_outcome *outcome)
 {
-    const struct sherd_txn_deadline deadline = sherd_txn_deadline_in(within_ms);
+    struct sherd_txn_deadline deadline = sherd_txn_deadline_in(within_ms, c);
     unsigned tries = 0;
     int rc = 0;
 
@@ -405,8 +415,10 @@ int sherd_txn_run(struct sherd_client *c, uint32_t within_ms,
 
         rc = sherd_txn_begin(c, sherd_clock_ms_until(deadline.end_us), &t);
         if (rc < 0) return rc;
+        if (tries == 0) t->deadline = deadline;
         *outcome = work(context, t);
         if (*outcome == SHERD_OK) rc = sherd_txn_commit(t, outcome, NULL);
+        sherd_txn_deadline_follow_map(&deadline, c);
         conflicts = t->committer ? sherd_committer_conflicts(t->committer) : 0;
         sherd_txn_end(t);
         if (rc == 0 && is_hurried_repetition && sherd_transaction_may_lack_time(*outcome)) {

@@ -13,14 +13,30 @@
 struct sherd_txn_deadline {
     uint64_t end_us;    /* on the monotonic clock */
     uint64_t within_us; /* the whole time */
+    bool is_default;    /* the caller named no time, so transaction_timeout counts */
 };
 
-/* A deadline that is `within_ms` from now; 0 stands for the default. */
-static inline struct sherd_txn_deadline sherd_txn_deadline_in(uint32_t within_ms)
+/* Takes transaction_timeout from the newest map. A transaction may begin before the first. */
+static inline void sherd_txn_deadline_follow_map(struct sherd_txn_deadline *d,
+                                                 const struct sherd_client *c)
 {
-    uint64_t within_us = (within_ms ? within_ms : SHERD_TXN_WITHIN_MS) * UINT64_C(1000);
+    const struct sherd_map *map = sherd_engine_map(sherd_client_engine(c));
+    uint64_t begun_us = d->end_us - d->within_us;
 
-    return (struct sherd_txn_deadline){sherd_clock_now_us() + within_us, within_us};
+    if (!d->is_default) return;
+    d->within_us = sherd_map_setting(map, SHERD_SETTING_TRANSACTION_TIMEOUT) * UINT64_C(1000);
+    d->end_us = begun_us + d->within_us;
+}
+
+/* A deadline that is `within_ms` from now; 0 stands for the cluster's transaction_timeout. */
+static inline struct sherd_txn_deadline sherd_txn_deadline_in(uint32_t within_ms,
+                                                              const struct sherd_client *c)
+{
+    uint64_t within_us = within_ms * UINT64_C(1000);
+    struct sherd_txn_deadline d = {sherd_clock_now_us() + within_us, within_us, within_ms == 0};
+
+    sherd_txn_deadline_follow_map(&d, c);
+    return d;
 }
 
 static inline bool sherd_txn_deadline_has_passed(const struct sherd_txn_deadline *d)
