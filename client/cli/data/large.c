@@ -136,6 +136,17 @@ static int explain_failure(const struct cli *cli, const struct storing *st,
     return 0;
 }
 
+static int fail_too_big(const struct cli *cli, const struct cli_session *s, const char *what)
+{
+    struct sherd_ns_rules rules;
+    bool is_raft = sherd_ns_rules(s->client, 0, &rules) && rules.engine == SHERD_NS_RAFT;
+
+    return cli_fail(
+        cli, CLI_USAGE,
+        "%s is larger than the limit of %s, or than its namespace allows; nothing changed", what,
+        is_raft ? "256 KiB of the engine raft" : "1 GiB");
+}
+
 int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_bytes key,
                    const char *path, struct sherd_op *result)
 {
@@ -151,10 +162,7 @@ int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_by
     if (code == 0 && st.outcome == SHERD_OK) code = write_rest(cli, path, &st);
     if (code == 0 && st.outcome == SHERD_OK) code = commit(cli, st.upload, result);
     if (code == 0 && st.outcome == SHERD_TOO_BIG)
-        code = cli_fail(
-            cli, CLI_USAGE,
-            "%s is larger than the limit of 1 GiB, or than its namespace allows; nothing changed",
-            is_stdin ? "standard input" : path);
+        code = fail_too_big(cli, s, is_stdin ? "standard input" : path);
     if (st.outcome != SHERD_OK) result->outcome = st.outcome;
     if (code == 0) code = explain_failure(cli, &st, result->outcome);
     result->key = key; /* the upload's own goes with it */
