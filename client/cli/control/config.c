@@ -3,13 +3,12 @@
 #include <sherd/config.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "client/base/conf_settings.h"
 #include "client/cli/admin/health.h"
 #include "client/cli/commands.h"
 
-enum { WHY_SIZE = 512 };
+enum { WHY_SIZE = 512, ASK_TIMEOUT_MS = 2000 };
 
 /* What the nodes report. Nodes that agree on a setting's value and source share a row. */
 struct listing {
@@ -88,7 +87,7 @@ static int ask_nodes(const struct cli *cli, const char *only, struct listing *ou
     struct cli_health health = {0};
     struct sherd_cluster_info info;
     enum sherd_outcome outcome = SHERD_OK;
-    int code = cli_session_open(cli, CLI_HEALTH_TIMEOUT_MS, &session);
+    int code = cli_session_open(cli, ASK_TIMEOUT_MS, &session);
 
     if (code != 0) return code;
 
@@ -96,11 +95,11 @@ static int ask_nodes(const struct cli *cli, const char *only, struct listing *ou
     if (rc != 0)
         code = cli_fail_errno(cli, rc);
     else if (outcome != SHERD_OK)
-        code = cli_fail_outcome(cli, nothing, outcome);
+        code = cli->command->only_reads ? cli_fail_outcome(cli, nothing, outcome) : 0;
     else if (node_of(cli) != SHERD_CONFIG_CLUSTER && node_of(cli) >= info.node_count)
         code = fail_node(cli);
     else
-        code = cli_health_ask(cli, &session, MIN(info.node_count, SHERD_NODES_MAX), &health);
+        code = cli_health_ask(cli, &session, &health);
     if (code == 0) fill(out, &health, node_of(cli), only);
     cli_health_fini(&health);
     cli_session_close(&session);
@@ -153,7 +152,7 @@ static int print_listing(const struct cli *cli, const struct listing *listing)
     return CLI_OK;
 }
 
-/* A change holds even if the node that it is for does not answer. */
+/* A change has succeeded even if no node answers now. */
 static int show(const struct cli *cli, const char *only)
 {
     struct listing listing = {json_array(), json_array()};
