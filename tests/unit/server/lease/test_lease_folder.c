@@ -298,6 +298,7 @@ static void write_state(struct sherd_lease *lease, uint64_t seed)
     assert_int_equal(rig_write_number(lease, SHERD_RECORD_USERS, seed), 0);
     assert_int_equal(rig_write_number(lease, SHERD_RECORD_SERIALS, seed), 0);
     random_map_small(map, &seed);
+    map->cluster = seed;
 
     struct sherd_lease_value value = {
         .bytes = {bytes, sherd_map_encode(map, bytes, sizeof(bytes))},
