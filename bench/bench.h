@@ -34,7 +34,7 @@ struct bench_options {
     int argc; /* the command line, from the command's name on */
     char **argv;
     uint64_t given; /* BENCH_TAKES() of what was given */
-    bool json, help, set, get, zipf, fill, verify, quorum, coalesce, echo, secure;
+    bool json, help, set, get, zipf, fill, verify, quorum, coalesce, echo, secure, engines;
     const char *dir, *conf, *ns, *sherd, *code, *credential; /* NULL: not given, as below */
     const char *workload, *wanted, *format, *csv, *with;
     const char *properties[BENCH_PROPERTIES_MAX + 1]; /* files, up to the first NULL */
@@ -43,7 +43,7 @@ struct bench_options {
     size_t fault_count;
     uint64_t value_size, key_size, records, operations, duration_ms, target;
     uint64_t depth, clients, threads, runs, warmup, seed, timeout_ms;
-    uint64_t node, servers, batch, record, answer, rounds, cell_ms, goal;
+    uint64_t node, servers, batch, record, answer, rounds, cell_ms, goal, base_port;
     const char *folder; /* the word of a command that takes one */
 };
 
@@ -80,6 +80,8 @@ enum bench_option {
     BENCH_FORMAT,
     BENCH_CSV,
     BENCH_WITH,
+    BENCH_ENGINES,
+    BENCH_BASE_PORT,
     BENCH_SET,
     BENCH_GET,
     BENCH_ZIPF,

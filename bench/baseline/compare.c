@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bench/baseline/engines.h"
 #include "bench/baseline/rival.h"
 #include "bench/cluster/cluster.h"
 #include "bench/load/plan.h"
@@ -59,7 +60,6 @@ static int add_trials(struct comparison *c)
     int code;
 
     if (c->options->workload != NULL) return add_trial(c, c->options->workload, &of_any);
-    if (c->options->wanted != NULL) return bench_fail(BENCH_USAGE, "--wanted goes with -w");
     code = add_trial(c, "write", &of_writes);
     return code != 0 ? code : add_trial(c, "read", &of_reads);
 }
@@ -163,7 +163,7 @@ static int start_rivals(struct comparison *c, const char *names)
     return code;
 }
 
-static int run(const struct bench_options *o)
+static int compare_stores(const struct bench_options *o)
 {
     struct comparison *c = calloc(1, sizeof(*c));
     int code;
@@ -187,20 +187,43 @@ static int run(const struct bench_options *o)
     return code;
 }
 
+static int run(const struct bench_options *o)
+{
+    const char *conf = getenv("SHERD_CONF");
+    bool names_other = o->dir != NULL || o->conf != NULL || o->with != NULL;
+
+    if (o->wanted != NULL && o->workload == NULL)
+        return bench_fail(BENCH_USAGE, "--wanted goes with -w");
+    if (o->engines && names_other)
+        return bench_fail(BENCH_USAGE, "--engines starts clusters of its own: leave out --dir, "
+                                       "--conf and --with");
+    if (o->engines || (!names_other && (conf == NULL || conf[0] == '\0')))
+        return bench_engines_compare(o);
+    if (o->base_port != 0) return bench_fail(BENCH_USAGE, "--base-port goes with --engines");
+    return compare_stores(o);
+}
+
 const struct bench_command bench_compare = {
     .name = "compare",
-    .summary = "the same load on sherd, Redis, memcached and etcd, side by side",
-    .help = "Starts the others on loopback, all in memory, and stops them in the end. redis-wait\n"
-            "has a primary and two replicas, and waits for both with each batch that writes: like\n"
-            "4+2, it bears the loss of two. Of etcd there are three. Measures the workloads write\n"
-            "and read, or the one of -w (see run --help; not e). The last column says how many\n"
-            "times as fast sherd is.\n\n"
-            "  sherd-bench compare --dir /tmp/six -w b --with redis-wait,etcd\n"
-            "  sherd-bench compare --dir /tmp/six --value 64KiB --records 5000\n"
-            "  sherd-bench compare --dir /tmp/six --with redis-wait --json\n",
+    .summary = "the same load on erasure coding, replication and Raft, or on other stores",
+    .help =
+        "Measures the workloads write and read, or the one of -w (see run --help).\n\n"
+        "With --engines, or without a cluster, it starts three clusters on disk under $TMPDIR:\n"
+        "six nodes at 4+2, three at 1+2, and three with three members of etcd for Raft. It\n"
+        "shows rate, latency, and the processor time and memory of all their processes.\n\n"
+        "With a cluster, it compares that with Redis, memcached and etcd (not for -w e). It\n"
+        "starts them on loopback, all in memory, and stops them in the end. redis-wait has a\n"
+        "primary and two replicas, and waits for both with each batch that writes: like 4+2,\n"
+        "it bears the loss of two. Of etcd there are three. The last column says how many\n"
+        "times as fast sherd is.\n\n"
+        "  sherd-bench compare --engines --depth 1 --records 2000\n"
+        "  sherd-bench compare --dir /tmp/six -w b --with redis-wait,etcd\n"
+        "  sherd-bench compare --dir /tmp/six --value 64KiB --records 5000\n"
+        "  sherd-bench compare --dir /tmp/six --with redis-wait --json\n",
     .options = BENCH_TAKES(DIR) | BENCH_TAKES(CONF) | BENCH_TAKES(WITH) | BENCH_TAKES(WORKLOAD) |
                BENCH_TAKES(WANTED) | BENCH_TAKES(OPERATIONS) | BENCH_TAKES(RECORDS) |
                BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) | BENCH_TAKES(DEPTH) | BENCH_TAKES(RUNS) |
-               BENCH_TAKES(TIMEOUT) | BENCH_TAKES(QUORUM),
+               BENCH_TAKES(TIMEOUT) | BENCH_TAKES(QUORUM) | BENCH_TAKES(ENGINES) |
+               BENCH_TAKES(BASE_PORT),
     .run = run,
 };

@@ -229,6 +229,7 @@ int bench_workers_pass(const struct bench_options *o, const char *conf, bool rea
     };
     struct bench_work work = {
         .conf = conf,
+        .ns = o->ns,
         .workload = &load,
         .operations = o->records,
         .depth = (unsigned)o->depth,

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Clusters that the suite starts where they are needed. */
+/* Clusters that the suite and `compare` start where they are needed. */
 enum bench_place {
     BENCH_ALONE,          /* none */
     BENCH_SIX,            /* six nodes at 4+2 */
@@ -17,6 +17,9 @@ enum bench_place {
     BENCH_TWELVE,         /* twelve nodes at 4+2 */
     BENCH_THREE,          /* three nodes at 1+2 */
     BENCH_THREE_MORE,     /* three others */
+    BENCH_CODED,          /* six nodes at 4+2, on disk */
+    BENCH_REPLICATED,     /* three nodes at 1+2, on disk */
+    BENCH_ON_ETCD,        /* three nodes and three members of etcd */
     BENCH_PLACES,
 };
 
