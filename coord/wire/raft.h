@@ -74,7 +74,7 @@ static inline bool sherd_raft_body_is_write(struct sherd_bytes body)
     return body.size > 0 && sherd_raft_is_write(*(const uint8_t *)body.data);
 }
 
-/* A value's version is the etcd revision that wrote it. */
+/* A value's version is the revision that wrote it (server/raft/job.h). */
 static inline struct sherd_ballot sherd_raft_version(uint64_t revision)
 {
     return (struct sherd_ballot){.clock = revision};

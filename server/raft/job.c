@@ -9,7 +9,7 @@
 #include "coord/map/namespace.h"
 #include "server/raft/keyspace.h"
 
-enum { TIMEOUT_MS_MAX = 10000 };
+enum { TIMEOUT_MS_MAX = 10000, REVISION_BITS = 40 };
 
 static bool is_key(struct sherd_bytes key, bool may_be_empty)
 {
@@ -17,8 +17,8 @@ static bool is_key(struct sherd_bytes key, bool may_be_empty)
     return key.size <= SHERD_KEY_MAX && *(const uint8_t *)key.data != SHERD_OWN_KEY;
 }
 
-int sherd_raft_job_new(const struct sherd_request *r, uint64_t cluster, uint64_t now_us,
-                       struct sherd_raft_job **out)
+int sherd_raft_job_new(const struct sherd_request *r, const struct sherd_partitions *map,
+                       uint64_t now_us, struct sherd_raft_job **out)
 {
     struct sherd_bytes key = sherd_key_within(r->key);
     struct sherd_raft_request request;
@@ -35,7 +35,8 @@ int sherd_raft_job_new(const struct sherd_request *r, uint64_t cluster, uint64_t
     sherd_bytes_put(sherd_bytes_put(job->bytes, key), r->body);
     sherd_raft_request_decode((struct sherd_bytes){job->bytes + key.size, r->body.size},
                               &job->request);
-    job->cluster = cluster;
+    job->cluster = map->cluster;
+    job->revision_base = (uint64_t)(map->term / SHERD_TERM_GAP) << REVISION_BITS;
     job->ns = sherd_key_namespace(r->key);
     job->key = (struct sherd_bytes){job->bytes, key.size};
     job->deadline_us = now_us + MIN(timeout_ms, TIMEOUT_MS_MAX) * 1000;
@@ -72,9 +73,10 @@ static json_t *write_of(const struct sherd_raft_job *job, const struct sherd_raf
     if (r->condition == SHERD_RAFT_IF_ABSENT)
         return sherd_etcd_txn(json_pack("[o]", valid), sherd_raft_read_steps(names), write);
 
+    uint64_t revision = r->revision - MIN(r->revision, job->revision_base); /* no value has 0 */
     json_t *conditions = r->condition == SHERD_RAFT_IF_PRESENT
                              ? json_pack("[o]", valid)
-                             : json_pack("[oo]", valid, sherd_raft_if_revision(names, r->revision));
+                             : json_pack("[oo]", valid, sherd_raft_if_revision(names, revision));
     json_t *otherwise = sherd_etcd_step("request_txn", purge_or_read(names, job->now_ms));
     return sherd_etcd_txn(conditions, write, json_pack("[o]", otherwise));
 }
@@ -161,7 +163,7 @@ static void end_with_found(struct sherd_raft_job *job, const json_t *txn,
         bool wants_value = r->operation == SHERD_RAFT_GET || r->condition == SHERD_RAFT_IF_REVISION;
         const struct sherd_raft_result result = {
             .outcome = outcome,
-            .revision = meta.revision,
+            .revision = job->revision_base + meta.revision,
             .expires_ms = meta.expires_ms,
             .size = meta.size,
             .value = {bytes,             wants_value ? meta.size : 0},
@@ -192,7 +194,7 @@ static void take_write(struct sherd_raft_job *job, const json_t *reply)
     bool needs_absence = r->condition == SHERD_RAFT_IF_ABSENT;
     const struct sherd_raft_result written = {
         .outcome = SHERD_OK,
-        .revision = (uint64_t)sherd_etcd_revision(reply),
+        .revision = job->revision_base + (uint64_t)sherd_etcd_revision(reply),
         .expires_ms = r->expires_ms,
         .size = (uint32_t)r->value.size,
     };

@@ -2,13 +2,18 @@
  *
  * An operation on a key is a single transaction, so etcd orders it. Whoever finds that a value has
  * expired deletes it before saying so. No later request can therefore see the value again, even if
- * it goes through a node whose idea of the time is a little behind. */
+ * it goes through a node whose idea of the time is a little behind.
+ *
+ * etcd's revisions begin anew when its data are lost, after which the cluster is recovered from the
+ * nodes in a new term. The term therefore adds to the revisions that clients see, so that versions
+ * keep growing and none from before the loss matches a new value. */
 #ifndef SHERD_SERVER_RAFT_JOB_H
 #define SHERD_SERVER_RAFT_JOB_H
 
 #include <sys/queue.h>
 
 #include "coord/replica/key_queue.h"
+#include "coord/replica/partition.h"
 #include "coord/wire/raft.h"
 #include "server/etcd/etcd.h"
 
@@ -28,6 +33,7 @@ struct sherd_raft_job {
     struct sherd_raft *raft; /* once it is submitted */
 
     uint64_t cluster;
+    uint64_t revision_base; /* what clients see of etcd's revision 0 */
     uint16_t ns;
     struct sherd_bytes key; /* within the namespace; of a LIST, the prefix */
     struct sherd_raft_request request;
@@ -47,8 +53,8 @@ struct sherd_raft_job {
 STAILQ_HEAD(sherd_raft_jobs, sherd_raft_job);
 
 /* Copies the key and the body of `r`. Returns 0, -EBADMSG or -ENOMEM. */
-int sherd_raft_job_new(const struct sherd_request *r, uint64_t cluster, uint64_t now_us,
-                       struct sherd_raft_job **out);
+int sherd_raft_job_new(const struct sherd_request *r, const struct sherd_partitions *map,
+                       uint64_t now_us, struct sherd_raft_job **out);
 void sherd_raft_job_free(struct sherd_raft_job *job);
 
 /* What to ask etcd next. `prefix` is that of sherd_etcd_prefix(). */

@@ -33,7 +33,7 @@ static enum sherd_outcome submit(struct sherd_raft_requests *q, const struct she
 
     if (!ns || ns->strategy != SHERD_STRATEGY_RAFT) return SHERD_NO_NAMESPACE;
 
-    int rc = sherd_raft_job_new(r, q->partitions->cluster, q->clock->now_us, &job);
+    int rc = sherd_raft_job_new(r, q->partitions, q->clock->now_us, &job);
     if (rc == -ENOMEM) return SHERD_NO_QUORUM;
     if (rc < 0) {
         q->counters->bad_request++;
@@ -144,7 +144,7 @@ static void start(struct sherd_raft_requests *q)
     if (conf && q->notice >= 0 && epoll_ctl(q->epoll, EPOLL_CTL_ADD, q->notice, &event) == 0) {
         *conf = *q->conf;
         q->etcd_changes = sherd_keeper_post_get_etcd(&q->signals->keeper, &conf->etcd);
-        sherd_raft_start(conf, q->signals, q->notice, &q->raft);
+        if (conf->etcd.urls[0] != '\0') sherd_raft_start(conf, q->signals, q->notice, &q->raft);
         explicit_bzero(&conf->etcd, sizeof(conf->etcd));
     }
     if (!q->raft && q->notice >= 0) close(q->notice);

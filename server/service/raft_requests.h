@@ -1,7 +1,7 @@
 /* raft_requests.h - hands RAFT requests to the Raft thread, and sends their results later.
  *
- * The thread runs once the candidate has found the cluster's map in etcd (keeper_post.h), and is
- * started anew when the settings for etcd change. Until then each request ends with NO_QUORUM. */
+ * The thread runs while the candidate finds the cluster's map in etcd (keeper_post.h), and is
+ * started anew when the settings for etcd change. Without it each request ends with NO_QUORUM. */
 #ifndef SHERD_SERVER_SERVICE_RAFT_REQUESTS_H
 #define SHERD_SERVER_SERVICE_RAFT_REQUESTS_H
 
