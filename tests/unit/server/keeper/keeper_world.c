@@ -21,15 +21,17 @@ void path_of(const struct world *w, const char *name, char out[128])
     snprintf(out, 128, "%s/keeper/%s", w->directory, name);
 }
 
-void connect_node(struct world *w, struct node *n)
+void connect_to(struct world *w, struct node *n, const char *endpoint)
 {
     int linger = 0;
 
     if (n->socket) zmq_close(n->socket);
     n->socket = zmq_socket(w->zmq_context, ZMQ_DEALER);
     zmq_setsockopt(n->socket, ZMQ_LINGER, &linger, sizeof(linger));
-    assert_int_equal(zmq_connect(n->socket, w->conf.keeper), 0);
+    assert_int_equal(zmq_connect(n->socket, endpoint), 0);
 }
+
+void connect_node(struct world *w, struct node *n) { connect_to(w, n, w->conf.keeper); }
 
 int setup(void **state)
 {
@@ -48,6 +50,8 @@ int setup(void **state)
         snprintf(w->conf_nodes[i].endpoint, SHERD_ENDPOINT_BYTES_MAX, "tcp://127.0.0.1:%u",
                  9000u + i);
     }
+    if (sherd_users_open(&w->conf, NULL, &w->access.users) < 0) return -1;
+    if (sherd_lease_open(SHERD_LEASE_FOLDER, &w->conf, true, &w->lease) < 0) return -1;
     w->zmq_context = zmq_ctx_new();
     for (unsigned i = 0; i <= NODES; i++) {
         w->nodes[i].id = (uint16_t)i;
@@ -63,7 +67,9 @@ int teardown(void **state)
 {
     struct world *w = *state;
 
-    sherd_keeper_stop(w->keeper);
+    stop(w);
+    sherd_lease_close(w->lease);
+    sherd_users_close(w->access.users);
     for (unsigned i = 0; i <= NODES; i++)
         zmq_close(w->nodes[i].socket);
     zmq_ctx_term(w->zmq_context);
@@ -206,8 +212,23 @@ void call(struct node *n, enum sherd_message_kind kind)
 
 int start(struct world *w, bool init)
 {
-    return sherd_keeper_start(&w->conf, &w->access, init, w->zmq_context, &w->sightings,
-                              &w->keeper);
+    const struct sherd_keeper_config config = {.conf = &w->conf,
+                                               .node_endpoint = "tcp://127.0.0.1:1",
+                                               .origin =
+                                                   init ? SHERD_KEEPER_INIT : SHERD_KEEPER_STORED,
+                                               .office = &w->office,
+                                               .access = &w->access,
+                                               .zmq_context = w->zmq_context,
+                                               .sightings = &w->sightings,
+                                               .stats = &w->stats};
+    char problem[SHERD_KEEPER_PROBLEM_SIZE] = "";
+
+    assert_int_equal(sherd_office_begin(&w->office, w->lease, 0), 0);
+
+    int rc = sherd_keeper_start(&config, &w->keeper, problem);
+    if (rc < 0) sherd_office_end(&w->office);
+    assert_int_equal(rc < 0, problem[0] != '\0');
+    return rc;
 }
 
 void start_cluster(struct world *w)
@@ -219,6 +240,7 @@ void start_cluster(struct world *w)
 void stop(struct world *w)
 {
     sherd_keeper_stop(w->keeper);
+    if (w->keeper) sherd_office_end(&w->office);
     w->keeper = NULL;
     w->conf.keeper[strlen(w->conf.keeper)] = '+'; /* the old socket goes in its own time */
 }

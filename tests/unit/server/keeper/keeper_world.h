@@ -30,7 +30,10 @@ struct world {
     struct sherd_conf_node conf_nodes[NODES + 1];
     struct sherd_access access;
     void *zmq_context;
+    struct sherd_lease *lease;
+    struct sherd_office office; /* while `keeper` is set */
     struct sherd_keeper *keeper;
+    struct sherd_bulletin stats;
     struct sherd_sightings sightings;
     struct node nodes[NODES + 1];
 };
@@ -41,6 +44,7 @@ void path_of(const struct world *w, const char *name, char out[128]);
 
 /* A new connection, as after the keeper or the node was started anew. */
 void connect_node(struct world *w, struct node *n);
+void connect_to(struct world *w, struct node *n, const char *endpoint);
 
 int setup(void **state);
 int teardown(void **state);

@@ -18,18 +18,13 @@
 #include "client/base/clock.h"
 #include "coord/membership/map_codec.h"
 #include "coord/membership/newcomer.h"
-#include "server/common/keeper_file.h"
 #include "tests/unit/server/keeper/keeper_world.h"
 
 static void test_no_map_and_not_told_to_make_one(void **state)
 {
     struct world *w = *state;
 
-    assert_int_equal(start(w, false), -ENOENT); /* no directory */
-    assert_int_equal(mkdir(w->conf.keeper_dir, 0700), 0);
     assert_int_equal(start(w, false), -ENOENT);
-    w->conf.keeper_dir[0] = '\0'; /* not configured */
-    assert_int_equal(start(w, true), -EINVAL);
     assert_null(w->keeper);
 }
 
@@ -318,22 +313,84 @@ static void test_other_configuration_is_refused(void **state)
     w->conf.partitions = 5;
     assert_int_equal(start(w, true), -EINVAL);
     w->conf.partitions = 4;
-    w->conf.node_count--;
-    assert_int_equal(start(w, true), -EINVAL);
-    w->conf.node_count++;
     assert_int_equal(start(w, true), 0);
 }
 
-static void test_one_process_a_directory(void **state)
+static void assert_zone(struct world *w, uint64_t version, const char *zone)
+{
+    run_until_live(w, NODES, version);
+    run_until_live(w, NODES, 0);
+
+    struct sherd_map *map = decode(w->nodes[0].map, w->nodes[0].map_size);
+    assert_int_equal(map->version, version);
+    assert_int_equal(map->node_count, NODES);
+    assert_string_equal(map->nodes[0].zone, zone);
+    free(map);
+}
+
+static void restart_with_zone(struct world *w, const char *zone)
+{
+    stop(w);
+    snprintf(w->conf_nodes[0].zone, sizeof(w->conf_nodes[0].zone), "%s", zone);
+    restart(w, false);
+}
+
+static void test_an_outdated_file_reverts_nothing(void **state)
 {
     struct world *w = *state;
-    struct sherd_keeper *second = NULL;
 
     start_cluster(w);
-    assert_int_equal(
-        sherd_keeper_start(&w->conf, &w->access, true, w->zmq_context, &w->sightings, &second),
-        -EBUSY);
-    assert_null(second);
+    restart_with_zone(w, "east");
+    assert_zone(w, 2, "east");
+    restart_with_zone(w, "");
+    assert_zone(w, 2, "east");
+    sherd_keeper_reconfigure(w->keeper, &w->conf); /* SIGHUP */
+    assert_zone(w, 3, "");
+
+    stop(w);
+    w->conf.node_count--;
+    restart_with_zone(w, "west");
+    sherd_keeper_reconfigure(w->keeper, &w->conf);
+    assert_zone(w, 3, "");
+}
+
+/* The lease is gone, but the keeper's clock says that it is still good. */
+static void test_a_deposed_keeper_publishes_nothing(void **state)
+{
+    struct world *w = *state;
+    uint64_t end_us = sherd_clock_now_us() + DEADLINE_MS * 1000ULL;
+
+    start_cluster(w);
+    sherd_lease_release(sherd_office_lock(&w->office));
+    sherd_office_unlock(&w->office);
+    wipe(w, &w->nodes[1]);
+    while (!w->office.is_lost) {
+        assert_true(sherd_clock_now_us() < end_us);
+        run_until_live(w, NODES, 0);
+    }
+    run_until_live(w, NODES, 0);
+    assert_int_equal(w->nodes[0].version, 1);
+    restart(w, false);
+    run_until_live(w, NODES, 2);
+}
+
+static void test_a_taken_port_is_avoided(void **state)
+{
+    struct world *w = *state;
+    void *other = zmq_socket(w->zmq_context, ZMQ_ROUTER);
+    size_t size = sizeof(w->conf.keeper);
+
+    assert_int_equal(zmq_bind(other, "tcp://127.0.0.1:*"), 0);
+    assert_int_equal(zmq_getsockopt(other, ZMQ_LAST_ENDPOINT, w->conf.keeper, &size), 0);
+    assert_int_equal(start(w, true), 0);
+
+    struct sherd_lease_view view;
+    assert_int_equal(sherd_lease_look(sherd_office_lock(&w->office), &view), 0);
+    sherd_office_unlock(&w->office);
+    assert_string_not_equal(view.endpoint, w->conf.keeper);
+    connect_to(w, &w->nodes[0], view.endpoint);
+    call(&w->nodes[0], SHERD_PING);
+    zmq_close(other);
 }
 
 static void test_endpoint_in_use(void **state)
@@ -367,17 +424,31 @@ static void test_file_without_a_map(void **state)
 {
     struct world *w = *state;
     struct node *n = &w->nodes[0];
-    struct sherd_keeper_file f = {.lock = -1};
 
     start_cluster(w);
     stop(w);
     for (int i = 0; i < 2; i++) {
-        struct sherd_bytes bytes = {n->map, i == 0 ? 1 : n->map_size};
-        assert_int_equal(sherd_keeper_file_open(&f, w->conf.keeper_dir, false), 0);
-        assert_int_equal(sherd_keeper_file_write(&f, bytes, 2), 0);
-        sherd_keeper_file_close(&f);
+        struct sherd_lease_value value = {
+            .bytes.data = n->map, .bytes.size = i == 0 ? 1 : n->map_size, .live = 2};
+        char path[128];
+
+        path_of(w, "map", path);
+        assert_int_equal(unlink(path), 0);
+        assert_int_equal(sherd_office_begin(&w->office, w->lease, 0), 0);
+        assert_int_equal(sherd_office_swap(&w->office, SHERD_RECORD_MAP, value), 0);
+        sherd_office_end(&w->office);
         assert_int_equal(start(w, true), -EBADMSG);
     }
+}
+
+/* A folder in the place of the map makes every swap fail. */
+static void block_map(const struct world *w, bool is_blocked)
+{
+    char path[128];
+
+    path_of(w, "map", path);
+    assert_int_equal(remove(path), 0);
+    if (is_blocked) assert_int_equal(mkdir(path, 0700), 0);
 }
 
 /* What cannot be made durable is not published, or said to be live; once it can be, things go on.
@@ -385,22 +456,19 @@ static void test_file_without_a_map(void **state)
 static void test_disk_refuses(void **state)
 {
     struct world *w = *state;
-    char path[128];
 
     start_cluster(w);
-    path_of(w, "map.new", path);
-    remove(path);
-    assert_int_equal(mkdir(path, 0700), 0);
+    block_map(w, true);
     wipe(w, &w->nodes[1]);
     run_until_live(w, NODES, 0);
     assert_int_equal(w->nodes[0].version, 1);
-    assert_int_equal(rmdir(path), 0);
+    block_map(w, false);
     for (unsigned i = 0; w->nodes[0].version == 1; take_messages(&w->nodes[0], POLL_MS))
         beat(&w->nodes[i++ % NODES]);
-    assert_int_equal(mkdir(path, 0700), 0); /* nobody has said yet that it sealed the new map */
+    block_map(w, true); /* nobody has said yet that it sealed the new map */
     run_until_live(w, NODES, 0);
     assert_int_equal(w->nodes[0].live, 1);
-    assert_int_equal(rmdir(path), 0);
+    block_map(w, false);
     run_until_live(w, NODES, 2);
 }
 
@@ -452,7 +520,9 @@ int main(void)
         WITH_WORLD(test_a_node_that_runs_is_not_moved),
         WITH_WORLD(test_more_nodes_are_configured),
         WITH_WORLD(test_other_configuration_is_refused),
-        WITH_WORLD(test_one_process_a_directory),
+        WITH_WORLD(test_an_outdated_file_reverts_nothing),
+        WITH_WORLD(test_a_deposed_keeper_publishes_nothing),
+        WITH_WORLD(test_a_taken_port_is_avoided),
         WITH_WORLD(test_endpoint_in_use),
         WITH_WORLD(test_damaged_file),
         WITH_WORLD(test_file_without_a_map),

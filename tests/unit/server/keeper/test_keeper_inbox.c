@@ -13,9 +13,8 @@
 #include <zmq.h>
 
 #include "client/base/clock.h"
-#include "server/keeper/keeper.h"
 #include "server/keeper/serve.h"
-#include "tests/support/folder.h"
+#include "tests/unit/server/keeper/keeper_world.h"
 
 enum { MESSAGES = 1000, PATIENCE_US = 10000000 };
 
@@ -35,42 +34,27 @@ int __wrap_sherd_keeper_serve(struct sherd_keeper_server *s)
 /* To see TCP end a connection that is stuck would take as long. */
 static void it_holds_its_senders_up_and_ends_what_is_stuck(void **state)
 {
-    struct sherd_conf_node node = {.weight = 1, .endpoint = "tcp://127.0.0.1:9000"};
-    struct sherd_conf conf = {.k = 1,
-                              .partitions = 4,
-                              .node_count = 1,
-                              .nodes = &node,
-                              .keeper = "inproc://keeper",
-                              .keeper_dir = "/tmp/sherd-keeper-XXXXXX"};
-    void *context = zmq_ctx_new(), *socket = zmq_socket(context, ZMQ_DEALER);
-    struct sherd_access access = {0};
-    struct sherd_sightings sightings = {0};
-    struct sherd_keeper *keeper = NULL;
+    struct world *w = *state;
+    void *socket = zmq_socket(w->zmq_context, ZMQ_DEALER);
     uint64_t end_us = sherd_clock_now_us() + PATIENCE_US;
     int none = 0, one = 1, sent = 0;
 
-    (void)state;
-    assert_non_null(mkdtemp(conf.keeper_dir));
-    assert_int_equal(sherd_keeper_start(&conf, &access, true, context, &sightings, &keeper), 0);
+    assert_int_equal(start(w, true), 0);
     zmq_setsockopt(socket, ZMQ_LINGER, &none, sizeof(none));
     zmq_setsockopt(socket, ZMQ_SNDHWM, &one, sizeof(one));
-    assert_int_equal(zmq_connect(socket, conf.keeper), 0);
+    assert_int_equal(zmq_connect(socket, w->conf.keeper), 0);
     while (sent < MESSAGES && zmq_send(socket, "x", 1, ZMQ_DONTWAIT) == 1)
         sent++;
     while (stuck_max_ms < 0 && sherd_clock_now_us() < end_us)
         sched_yield();
-    sherd_keeper_stop(keeper);
     zmq_close(socket);
-    zmq_ctx_term(context);
-    assert_int_equal(folder_remove(conf.keeper_dir), 0);
     assert_in_range(sent, 1, MESSAGES - 1);
     assert_in_range(stuck_max_ms, 1, 10000);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_holds_its_senders_up_and_ends_what_is_stuck)};
+    const struct CMUnitTest tests[] = {WITH_WORLD(it_holds_its_senders_up_and_ends_what_is_stuck)};
 
     return cmocka_run_group_tests_name("keeper_inbox", tests, NULL, NULL);
 }

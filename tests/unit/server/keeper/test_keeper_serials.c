@@ -1,4 +1,5 @@
 /* What the keeper remembers of the stores' serials: never more than it was told. */
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,34 +12,41 @@
 #include <cmocka.h>
 
 #include "server/keeper/serials.h"
+#include "tests/support/folder.h"
 
 enum { LAST = SHERD_NODES_MAX - 1, LIFE = 77 };
 
 static struct sherd_keeper_serials serials;
-static char folder[64], path[80];
+static struct sherd_conf conf;
+static struct sherd_office office;
+static char path[sizeof(conf.keeper_dir) + 16];
 
 static int set_up(void **state)
 {
+    struct sherd_lease *lease = NULL;
+
     (void)state;
-    snprintf(folder, sizeof(folder), "/tmp/sherd-serials-XXXXXX");
-    if (!mkdtemp(folder)) return -1;
-    snprintf(path, sizeof(path), "%s/serials", folder);
-    sherd_keeper_serials_open(&serials, folder);
+    snprintf(conf.keeper_dir, sizeof(conf.keeper_dir), "/tmp/sherd-serials-XXXXXX");
+    if (!mkdtemp(conf.keeper_dir)) return -1;
+    snprintf(path, sizeof(path), "%s/serials", conf.keeper_dir);
+    if (sherd_lease_open(SHERD_LEASE_FOLDER, &conf, false, &lease) < 0) return -1;
+    if (sherd_office_begin(&office, lease, 0) < 0) return -1;
+    sherd_keeper_serials_load(&serials, &office);
     return 0;
 }
 
 static int tear_down(void **state)
 {
     (void)state;
-    sherd_keeper_serials_close(&serials);
-    unlink(path);
-    return rmdir(folder);
+    sherd_office_end(&office);
+    sherd_lease_close(office.lease);
+    return folder_remove(conf.keeper_dir);
 }
 
-static void restart(const char *directory)
+static void restart(void)
 {
-    sherd_keeper_serials_close(&serials);
-    sherd_keeper_serials_open(&serials, directory);
+    sherd_keeper_serials_save(&serials, &office);
+    sherd_keeper_serials_load(&serials, &office);
 }
 
 static void note(uint16_t node, uint64_t incarnation, uint64_t serial)
@@ -61,7 +69,7 @@ static void the_highest_of_each_node_is_kept(void **state)
     note(0, LIFE, 5);
     note(LAST, LIFE, UINT64_MAX);
     note(0, LIFE, 4);
-    restart(folder);
+    restart();
     assert_int_equal(heard(0, LIFE), 5);
     assert_int_equal(heard(1, LIFE), 0);
     assert_int_equal(heard(LAST, LIFE), UINT64_MAX);
@@ -83,37 +91,49 @@ static void damage_has_no_good_store_refused(void **state)
     (void)state;
     note(0, LIFE, 5);
     note(1, LIFE, 6);
-    assert_int_equal(pwrite(serials.fd, &byte, 1, 9), 1); /* in the first serial */
-    restart(folder);
+    restart();
+
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    assert_int_equal(pwrite(fd, &byte, 1, 9), 1); /* in the first serial */
+    close(fd);
+    restart();
     assert_int_equal(heard(0, LIFE), 0);
     assert_int_equal(heard(1, LIFE), 6);
 }
 
-static void without_a_file_they_are_in_memory(void **state)
+static void without_a_record_they_are_in_memory(void **state)
 {
     (void)state;
-    restart(path); /* no directory */
+    assert_int_equal(mkdir(path, 0700), 0);
     note(0, LIFE, 5);
+    sherd_keeper_serials_save(&serials, &office);
+    assert_true(serials.has_warned && serials.is_unsaved);
     assert_int_equal(heard(0, LIFE), 5);
 }
 
-static void a_file_that_cannot_be_read_is_warned_of(void **state)
+/* Another keeper may have heard a later one. */
+static void a_recorded_serial_is_not_followed_until_it_grows(void **state)
 {
+    const struct sherd_report r = {.incarnation = LIFE};
+
     (void)state;
-    assert_false(serials.has_warned);
-    assert_int_equal(unlink(path), 0);
-    assert_int_equal(mkfifo(path, 0600), 0); /* can be opened, but has no offsets */
-    restart(folder);
-    assert_true(serials.has_warned);
+    note(0, LIFE, 5);
+    restart();
+    note(0, LIFE, 6);
+    assert_false(sherd_keeper_serials_has_followed(&serials, &r));
+    note(0, LIFE, 7);
+    assert_true(sherd_keeper_serials_has_followed(&serials, &r));
 }
 
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(the_highest_of_each_node_is_kept),        TEST(a_new_store_counts_for_itself),
-        TEST(damage_has_no_good_store_refused),        TEST(without_a_file_they_are_in_memory),
-        TEST(a_file_that_cannot_be_read_is_warned_of),
+        TEST(the_highest_of_each_node_is_kept),
+        TEST(a_new_store_counts_for_itself),
+        TEST(damage_has_no_good_store_refused),
+        TEST(without_a_record_they_are_in_memory),
+        TEST(a_recorded_serial_is_not_followed_until_it_grows),
     };
 #undef TEST
 
