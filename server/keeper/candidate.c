@@ -261,6 +261,19 @@ static void log_problem(struct sherd_candidate *c, const char *problem)
     strlcpy(c->logged, problem, sizeof(c->logged));
 }
 
+/* The advice for an empty back end would be wrong while a keeper works, as before a migration. */
+static const char *problem_of(const struct sherd_candidate *c)
+{
+    const struct sherd_lookout *l = &c->lookout;
+
+    if (!l->problem[0]) return c->failure;
+    if (l->prospect != SHERD_PROSPECT_EMPTY || now_ms() >= c->progress->keeper_heard_ms + QUIET_MS)
+        return l->problem;
+    return l->etcd ? "the keeper has its state elsewhere than in this server's etcd; 'sherd keeper "
+                     "migrate' moves it there from a folder"
+                   : "the keeper has its state elsewhere than in this server's keeper_dir";
+}
+
 static void post(struct sherd_candidate *c)
 {
     const struct sherd_lookout *l = &c->lookout;
@@ -275,7 +288,7 @@ static void post(struct sherd_candidate *c)
         news.node = (uint16_t)l->conf->self;
         strlcpy(news.endpoint, sherd_keeper_endpoint(c->keeper), sizeof(news.endpoint));
     } else {
-        strlcpy(news.problem, l->problem[0] ? l->problem : c->failure, sizeof(news.problem));
+        strlcpy(news.problem, problem_of(c), sizeof(news.problem));
     }
     if (!c->keeper && l->view.term != 0 && l->prospect != SHERD_PROSPECT_FOREIGN &&
         l->prospect != SHERD_PROSPECT_UNKNOWN) {
@@ -321,17 +334,16 @@ static void *run(void *context)
 
 /* The owner's calls */
 
+/* A missing folder is most likely a disk that is not mounted. An empty one may be shared with the
+ * server that has --init. */
 static int look_first(struct sherd_candidate *c)
 {
     struct sherd_lookout *l = &c->lookout;
     int rc = sherd_lookout_open_etcd(l);
 
-    if (rc < 0 || !l->conf->keeper_dir[0]) return rc;
+    if (rc < 0 || !l->conf->keeper_dir[0] || l->etcd) return rc;
     sherd_lookout_look(l);
-    if (l->lease == l->etcd && l->lease) return 0;
-    if (l->prospect != SHERD_PROSPECT_UNUSABLE &&
-        (l->folder || l->prospect == SHERD_PROSPECT_EMPTY))
-        return 0;
+    if (l->folder && l->prospect != SHERD_PROSPECT_UNUSABLE) return 0;
     log_error("keeper: %s", l->problem);
     return -EINVAL;
 }
@@ -361,9 +373,6 @@ int sherd_candidate_open(const struct sherd_conf *conf, struct sherd_access *acc
         sherd_candidate_close(c);
         return rc;
     }
-    if (init && c->lookout.prospect == SHERD_PROSPECT_OURS)
-        log_warn("keeper: has a map already, so take --init away: left on, it makes a new, "
-                 "empty cluster whenever the disks are not mounted");
     *out = c;
     return 0;
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "client/base/clock.h"
+#include "client/base/log.h"
 #include "server/keeper/stored_map.h"
 #include "server/lease/move.h"
 
@@ -43,6 +44,7 @@ int sherd_lookout_open_etcd(struct sherd_lookout *l)
 static void find_empty(struct sherd_lookout *l, const char *place)
 {
     l->prospect = SHERD_PROSPECT_EMPTY;
+    l->was_empty = true;
     l->problem[0] = '\0';
     /* Whoever holds the lease without a map is about to make one. */
     if (l->origin == SHERD_KEEPER_STORED && l->view.term == 0)
@@ -73,6 +75,9 @@ static void judge_map(struct sherd_lookout *l, const struct sherd_map *map)
                  l->cluster ? "not of this node's" : "and does not list this node");
         return;
     }
+    if (l->origin == SHERD_KEEPER_INIT && !l->was_empty)
+        log_warn("keeper: has a map already, so take --init away: left on, it makes a new, "
+                 "empty cluster whenever the disks are not mounted");
     l->origin = SHERD_KEEPER_STORED;
     if (l->cluster == 0) l->cluster = map->cluster;
     l->problem[0] = '\0';

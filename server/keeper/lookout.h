@@ -28,7 +28,8 @@ struct sherd_lookout {
     uint64_t cluster;                /* this node's; 0: not known */
 
     struct sherd_lease *folder, *etcd; /* NULL: not open */
-    uint64_t reopen_ms, rejudge_ms;    /* monotonic: when a failure is tried again */
+    bool was_empty;
+    uint64_t reopen_ms, rejudge_ms; /* monotonic: when a failure is tried again */
 
     /* The result of the last look. */
     struct sherd_lease *lease; /* the one of the two that counts, or NULL */

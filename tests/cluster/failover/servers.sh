@@ -78,7 +78,8 @@ end_servers() {
         reap "$file" || was=1
     done
     [ $was = 0 ] || tail -n 15 "$work"/*.log >&2
+    finish=${etcd_program:+etcd_}clean_up
     (exit $was)
-    if [ -n "${etcd_program-}" ]; then etcd_clean_up; else clean_up; fi
+    $finish
 }
 trap end_servers EXIT

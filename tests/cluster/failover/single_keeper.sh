@@ -28,11 +28,11 @@ status_says '"weight":3,"incarnation"' --json
 echo '== its map is damaged, or missing'
 stop 0
 truncate -s 50 "$work/keeper/map"
-expect 1 timeout 60 "$SHERD_SERVER" --config "$SHERD_CONF" --self 0 --keeper-dir "$work/keeper"
+expect 6 timeout 60 "$SHERD_SERVER" --config "$SHERD_CONF" --self 0 --keeper-dir "$work/keeper"
 says 'map is damaged'
 rm -r "$work/keeper"
-start 0 --keeper-dir "$work/keeper"
-file_says "$(log_of 0)" 'no map in'
+expect 6 timeout 60 "$SHERD_SERVER" --config "$SHERD_CONF" --self 0 --keeper-dir "$work/keeper"
+says 'no map in'
 [ ! -e "$work/keeper" ] || fail "a folder was made"
 expect 0 sherd get fruit
 prints cherry
