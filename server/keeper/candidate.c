@@ -22,6 +22,7 @@ enum {
     UNHEARD_MS = 3000,  /* of silence, before a keeper is challenged and before it gives way */
     STAY_OUT_MS = 6000, /* after it has given way */
     RETRY_MS = 1000,    /* after it could not take office */
+    FOUNDER_MS = 5000,  /* by which the server that has --init may start later than this one */
     QUIET_MS = 1000,    /* a problem that passes sooner is not logged */
 };
 
@@ -255,8 +256,10 @@ static void follow_file(struct sherd_candidate *c)
 
 static void log_problem(struct sherd_candidate *c, const char *problem)
 {
+    uint64_t quiet_ms = c->lookout.prospect == SHERD_PROSPECT_EMPTY ? FOUNDER_MS : QUIET_MS;
+
     if (!problem[0]) c->untroubled_ms = now_ms();
-    if (problem[0] && now_ms() < c->untroubled_ms + QUIET_MS) return;
+    if (problem[0] && now_ms() < c->untroubled_ms + quiet_ms) return;
     if (problem[0] && strcmp(problem, c->logged) != 0) log_error("keeper: %s", problem);
     strlcpy(c->logged, problem, sizeof(c->logged));
 }
@@ -334,15 +337,18 @@ static void *run(void *context)
 
 /* The owner's calls */
 
-/* A missing folder is most likely a disk that is not mounted. An empty one may be shared with the
- * server that has --init. */
+/* A missing folder is most likely a disk that is not mounted, unless the server that has --init is
+ * about to make it. */
 static int look_first(struct sherd_candidate *c)
 {
     struct sherd_lookout *l = &c->lookout;
     int rc = sherd_lookout_open_etcd(l);
 
     if (rc < 0 || !l->conf->keeper_dir[0] || l->etcd) return rc;
-    sherd_lookout_look(l);
+    for (uint64_t end_ms = now_ms() + FOUNDER_MS;; usleep(LOOK_MS / 10 * 1000)) {
+        sherd_lookout_look(l);
+        if (l->folder || l->prospect != SHERD_PROSPECT_EMPTY || now_ms() >= end_ms) break;
+    }
     if (l->folder && l->prospect != SHERD_PROSPECT_UNUSABLE) return 0;
     log_error("keeper: %s", l->problem);
     return -EINVAL;
@@ -359,6 +365,7 @@ int sherd_candidate_open(const struct sherd_conf *conf, struct sherd_access *acc
     }
     c->conf = conf;
     c->access = access;
+    c->untroubled_ms = now_ms();
     c->lookout.conf = conf;
     c->lookout.node_endpoint = conf->nodes[conf->self].endpoint;
     c->lookout.users_name = sherd_users_record_name(access->users);
@@ -410,7 +417,6 @@ int sherd_candidate_start(struct sherd_candidate *c, void *zmq_context,
     c->progress = progress;
     c->signals = signals;
     c->is_stopping = c->is_standing = false;
-    c->untroubled_ms = now_ms();
 
     int rc = sherd_keeper_thread_start(&c->thread, run, c);
     c->is_running = rc == 0;

@@ -15,8 +15,8 @@
 struct sherd_candidate;
 
 /* `init` is the option --init. `conf` and `access` must outlive the candidate. Returns 0, or a
- * negative errno, logged: memory is short, the settings of etcd are wrong, or keeper_dir holds a
- * map that no keeper with this configuration can use. */
+ * negative errno, logged: memory is short, the settings of etcd are wrong, or keeper_dir stays
+ * missing or holds a map that no keeper with this configuration can use. */
 int sherd_candidate_open(const struct sherd_conf *conf, struct sherd_access *access, bool init,
                          struct sherd_candidate **out);
 void sherd_candidate_close(struct sherd_candidate *c);

@@ -11,6 +11,7 @@
 #include "coord/membership/map_codec.h"
 #include "coord/membership/newcomer.h"
 #include "server/common/versions.h"
+#include "server/keeper/migration.h"
 #include "server/keeper/stats.h"
 
 enum { TURN_MESSAGES_MAX = 256 };
@@ -280,6 +281,15 @@ static void on_accept_loss(struct sherd_keeper_server *s, const struct sherd_req
     answer_plain(s, r, SHERD_ACK);
 }
 
+static void on_migrate(struct sherd_keeper_server *s, const struct sherd_request *r)
+{
+    char refusal[SHERD_KEEPER_PROBLEM_SIZE];
+
+    if (refuses_other_map(s, r)) return;
+    sherd_keeper_migration_begin(s->authority, refusal);
+    answer(s, r, SHERD_RESULT, (struct sherd_bytes){refusal, strlen(refusal)});
+}
+
 static void deny(struct sherd_keeper_server *s, const struct sherd_request *r,
                  const struct sherd_rights *rights)
 {
@@ -383,6 +393,7 @@ static void on_request(struct sherd_keeper_server *s, const struct sherd_request
     case SHERD_GET_MAP: on_get_map(s, r); return;
     case SHERD_STATS: on_stats(s, r); return;
     case SHERD_PING: answer_plain(s, r, SHERD_PONG); return;
+    case SHERD_MIGRATE: on_migrate(s, r); return;
     case SHERD_ACCEPT_LOSS: on_accept_loss(s, r); return;
     default: break;
     }

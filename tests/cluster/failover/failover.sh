@@ -3,7 +3,6 @@
 here=$(dirname "$0")
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$here/../harness/lib.sh"
-mkdir "$work/keeper"
 backend="keeper_dir = \"$work/keeper\""
 if [ "$1" = etcd ]; then
     # shellcheck source=tests/cluster/harness/etcd.sh

@@ -404,7 +404,7 @@ static void test_endpoint_in_use(void **state)
     zmq_close(other);
 }
 
-/* Named, and never a new cluster. What counts as damage: test_keeper_file.c. */
+/* Named, and never a new cluster. What counts as damage: test_lease_folder.c. */
 static void test_damaged_file(void **state)
 {
     struct world *w = *state;

@@ -1,7 +1,6 @@
 sherd_add_test(unit keeper
   SOURCES unit/server/keeper/keeper_world.c ${PROJECT_SOURCE_DIR}/client/base/clock.c ${PROJECT_SOURCE_DIR}/client/base/log.c
   LINKS sherd_server_core LABELS tsan)
-sherd_add_test(unit keeper_file LINKS sherd_server_core -Wl,--wrap=fsync,--wrap=rename)
 sherd_add_test(unit keeper_inbox SOURCES unit/server/keeper/keeper_world.c
   LINKS sherd_server_core -Wl,--wrap=sherd_keeper_serve)
 sherd_add_test(unit keeper_serials LINKS sherd_server_core)
