@@ -33,7 +33,9 @@ struct sherd_store_capacity {
     bool is_measured;
     struct sherd_store_stats stats;
     uint64_t high_water; /* above so many bytes its caches evict */
-    uint64_t most_bytes; /* the highest that stats.bytes_soft_max has been */
+    uint64_t
+        most_bytes;    /* the highest that stats.bytes_soft_max has been under the present limit */
+    bool is_shrinking; /* the operator has set a limit, and it is still far above that */
     struct sherd_awaited awaited;
 };
 

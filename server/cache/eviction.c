@@ -328,6 +328,26 @@ static const struct sherd_namespace *heaviest(struct sherd_eviction *eviction,
     return most;
 }
 
+void sherd_eviction_note_new_limit(struct sherd_eviction *eviction)
+{
+    struct sherd_capacity *capacity = &eviction->capacity;
+
+    capacity->memory.is_shrinking = capacity->disk.is_shrinking = true;
+    capacity->memory.most_bytes = capacity->disk.most_bytes = 0;
+}
+
+/* All holders of a cache may have got the lower limit, and each victim frees space on all of them.
+ * If each chose victims for its whole `lack`, k + m times too much would go. So it chooses its
+ * share, and looks again when that is gone. */
+static uint64_t share_of_lack(struct sherd_store_capacity *of, const struct sherd_namespace *ns,
+                              uint64_t lack, uint64_t going_bytes)
+{
+    uint64_t share = (lack + going_bytes) / ((uint64_t)ns->k + ns->m);
+
+    if (lack + going_bytes <= batch_bytes(ns, of->stats.bytes_soft_max)) of->is_shrinking = false;
+    return share - MIN(going_bytes, share);
+}
+
 static void relieve_store(struct sherd_eviction *eviction, const struct sherd_store *store)
 {
     const struct sherd_namespaces *all = &eviction->partitions->namespaces;
@@ -343,16 +363,21 @@ static void relieve_store(struct sherd_eviction *eviction, const struct sherd_st
     }
     if (!has_cache || store->ops->fault(store) < 0) return;
 
-    const struct sherd_store_capacity *of = sherd_capacity_of_store(&eviction->capacity, store);
+    struct sherd_store_capacity *of = sherd_capacity_of_store(&eviction->capacity, store);
     uint64_t beside = sherd_capacity_bytes_beside(&of->stats);
     uint64_t awaited = sherd_awaited_bytes(&of->awaited, eviction->clock->now_ms);
     uint64_t lack = excess(of, going, awaited);
     uint64_t for_repairs = excess_for_repairs(eviction, store, &of->stats, going.bytes);
 
     if (!store->ops->heat) sherd_counts_fit(&eviction->caches->counts, of->stats.shards);
+    if (lack == 0 && going.count == 0) of->is_shrinking = false;
     if (lack == 0 && for_repairs == 0) return;
     ns = heaviest(eviction, store, beside);
-    if (ns)
+    if (ns && of->is_shrinking)
+        choose(eviction, ns,
+               share_of_lack(of, ns, MAX(lack, for_repairs), going.bytes + going.count * beside),
+               beside, awaited != 0);
+    else if (ns)
         choose(eviction, ns, MAX(lack, for_repairs) + batch_bytes(ns, of->stats.bytes_soft_max),
                beside, awaited != 0);
 }

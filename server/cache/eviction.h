@@ -37,6 +37,9 @@ void sherd_eviction_init(struct sherd_eviction *eviction, struct sherd_caches *c
                          struct sherd_parity *parity, struct sherd_work_queues *queues,
                          const struct sherd_signals *signals);
 
+/* The operator has changed `max_memory` or `max_disk`. */
+void sherd_eviction_note_new_limit(struct sherd_eviction *eviction);
+
 /* In each turn: chooses what must go, if little space is left. */
 void sherd_eviction_relieve(struct sherd_eviction *eviction);
 

@@ -4,6 +4,7 @@
 #define SHERD_SERVER_UPKEEP_TUNING_H
 
 #include "client/base/conf.h"
+#include "server/cache/eviction.h"
 #include "server/settings/effective.h"
 #include "server/upkeep/budget.h"
 #include "server/upkeep/scrub.h"
@@ -14,6 +15,7 @@ struct sherd_tuning {
     const struct sherd_stores *stores;
     struct sherd_work_queues *queues;
     struct sherd_budget *budget;
+    struct sherd_eviction *eviction;
     struct sherd_scrub *scrub;
     struct sherd_unread *unread;
     struct sherd_signals *signals;
