@@ -158,6 +158,7 @@ static void init_upkeep(struct sherd_service *s, struct sherd_signals *signals)
         .stores = &s->node.stores,
         .queues = &s->node.queues,
         .budget = &s->budget,
+        .eviction = &s->eviction,
         .scrub = &s->scrub,
         .signals = signals,
     };
