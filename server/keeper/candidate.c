@@ -279,6 +279,7 @@ static const char *problem_of(const struct sherd_candidate *c)
 
 static void post(struct sherd_candidate *c)
 {
+    static const struct sherd_conf_etcd no_etcd;
     const struct sherd_lookout *l = &c->lookout;
     struct sherd_keeper_news news = {0};
 
@@ -301,6 +302,8 @@ static void post(struct sherd_candidate *c)
     }
     if (l->prospect == SHERD_PROSPECT_OURS && l->lease == l->etcd && l->lease)
         sherd_keeper_post_set_etcd(&c->signals->keeper, &l->conf->etcd);
+    else if (l->prospect == SHERD_PROSPECT_EMPTY || l->prospect == SHERD_PROSPECT_FOREIGN)
+        sherd_keeper_post_set_etcd(&c->signals->keeper, &no_etcd);
     sherd_keeper_post_set(&c->signals->keeper, &news);
     log_problem(c, news.problem);
 }
