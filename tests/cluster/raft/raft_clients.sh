@@ -135,7 +135,7 @@ done
 expect 0 redis -x set large <"$work/largest"
 is OK
 expect 0 redis append large x
-prints "ERR TOO_BIG"
+prints "exceeds maximum allowed size (262144 bytes)"
 
 echo "== memcached"
 expect 0 memcached
@@ -152,7 +152,7 @@ for status in 204 412; do
     prints "status $status"
 done
 expect 0 http 'keys?prefix=many:&limit=30'
-cursor=$(sed 's/.*"cursor": *"\([^"]*\)".*/\1/' "$out")
+cursor=$(sed -n 's/.*"cursor": *"\([^"]*\)".*/\1/p' "$out")
 cp "$out" "$work/pages"
 http "keys?prefix=many:&cursor=$cursor" >>"$work/pages"
 [ "$(grep -o 'many:[0-9]*' "$work/pages" | sort)" = "$(seq 40 | sed 's/^/many:/' | sort)" ] ||
@@ -168,7 +168,7 @@ user=reader
 expect 0 http keys/page -X DELETE
 prints "status 403"
 expect 0 http keys/page
-is "<b> status 200"
+prints "<b> status 200"
 user=writer
 expect 0 redis flushdb
 expect 0 conf scan

@@ -60,6 +60,6 @@ node kill "etcd-$(((leader + 1) % 3))"
 expect 5 sherd -n conf get count --timeout 1s
 says "a majority of etcd"
 expect 0 sherd set plain value
-node start "etcd-$leader"
+expect 0 sherd cluster start --dir "$cluster"
 expect 0 sherd -n conf get count --timeout 60s
 prints "$count"
