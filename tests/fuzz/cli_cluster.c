@@ -41,6 +41,16 @@ const char *sherd_refusal_text(const struct sherd_client *c)
     return cli_world_byte() & 1 ? "the server refuses this key" : NULL;
 }
 
+bool sherd_ns_rules(struct sherd_client *c, uint32_t ns, struct sherd_ns_rules *out)
+{
+    uint8_t choice = cli_world_byte();
+
+    SHERD_ASSERT(c != NULL);
+    *out = (struct sherd_ns_rules){.number = ns != 0 ? ns : 1,
+                                   .engine = choice & 2 ? SHERD_NS_RAFT : SHERD_NS_EC};
+    return choice & 1;
+}
+
 void sherd_value_fini(struct sherd_value *v)
 {
     free(v->data);
