@@ -27,7 +27,7 @@ cluster_up --nodes 4 --code 1+2 --secure
 expect 0 sherd ns create before
 expect 0 sherd user add reader --role reader --out "$work/reader"
 expect 6 migrate
-says 'has no `etcd`'
+says 'send SIGHUP'
 expect 2 migrate --etcd --etcd-urls http://127.0.0.1:1
 expect 2 sherd keeper migrate --conf "$SHERD_CONF" --etcd
 migrate --credential "$work/reader" >"$out" 2>"$err" && fail "a reader may migrate"

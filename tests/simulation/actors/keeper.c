@@ -355,8 +355,13 @@ void sim_keeper_depose(struct sim_cluster *c, uint64_t pause_us, uint64_t life_u
 
     c->counts->deposed++;
     copy_keeper(old, &c->keeper);
-    old->hears = (uint32_t)(sim_random(&c->world) | sim_random(&c->world));
-    old->hears_alone = old->hears & (uint32_t)(sim_random(&c->world) & sim_random(&c->world));
+    old->hears = old->hears_alone = 0;
+    for (uint8_t node = 0; node < c->nodes; node++) {
+        uint64_t choice = sim_below(&c->world, 4); /* 0: it reports to the successor only */
+
+        old->hears |= (uint32_t)(choice != 0) << node;
+        old->hears_alone |= (uint32_t)(choice == 1) << node;
+    }
     old->slow_until_us = c->world.now_us + pause_us;
     sim_trace(&c->world, "keeper of term %u: is deposed, and wakes after %u us",
               (unsigned)old->tenure.term, (unsigned)pause_us);

@@ -29,6 +29,7 @@ static void step(void)
     if (steps_left > 0 && --steps_left == 0) raise(SIGSTOP);
 }
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names */
 #define STEP_BEFORE(name, parameters, arguments) \
     int __real_##name parameters;                \
     int __wrap_##name parameters;                \
@@ -78,6 +79,7 @@ uint64_t __real_sherd_clock_now_us(void);
 uint64_t __wrap_sherd_clock_now_us(void);
 
 uint64_t __wrap_sherd_clock_now_us(void) { return __real_sherd_clock_now_us() + skipped_us; }
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 /* Lets the lease run out without waiting for it. A stopped candidate may have a second claim. */
 static void depose(struct sherd_lease *lease)
