@@ -10,9 +10,9 @@
 
 #include "client/base/log.h"
 #include "server/common/directory.h"
-#include "server/common/keeper_file.h"
 #include "server/common/whole_file.h"
 #include "server/lease/backend.h"
+#include "server/lease/keeper_file.h"
 #include "server/lease/tenure.h"
 
 #define MOVED_NAME     "moved"     /* while it exists, no record changes */

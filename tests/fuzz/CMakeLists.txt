@@ -31,7 +31,7 @@ sherd_add_fuzz(map LINKS sherd_coord)
 sherd_add_fuzz(report LINKS sherd_coord)
 sherd_add_fuzz(roster LINKS sherd_client_core)
 sherd_add_fuzz(keeper LINKS sherd_coord
-  SOURCES ${PROJECT_SOURCE_DIR}/server/common/directory.c ${PROJECT_SOURCE_DIR}/server/common/keeper_file.c
+  SOURCES ${PROJECT_SOURCE_DIR}/server/common/directory.c ${PROJECT_SOURCE_DIR}/server/lease/keeper_file.c
     ${PROJECT_SOURCE_DIR}/server/common/whole_file.c)
 set(server ${PROJECT_SOURCE_DIR}/server)
 sherd_sources(lmdb_sources ${server}/store/lmdb ${server}/store/lmdb/format)
@@ -47,7 +47,7 @@ sherd_add_fuzz(conf SOURCES ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_S
 # system that world_names.h names end in cli_world.c, or in fuzz_conf.c; the library is cli_cluster.c.
 set(cli ${PROJECT_SOURCE_DIR}/client/cli)
 sherd_sources(cli_sources ${cli} ${cli}/access ${cli}/data ${cli}/admin ${cli}/local
-  ${cli}/setup)
+  ${cli}/control ${cli}/setup)
 list(APPEND cli_sources
   ${PROJECT_SOURCE_DIR}/client/access/credential.c
   ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c

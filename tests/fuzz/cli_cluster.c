@@ -1,6 +1,7 @@
 /* cli_cluster.c - the library's functions that client/cli uses, answered by the script. */
 #include <errno.h>
 #include <sherd/async.h>
+#include <sherd/keeper.h>
 #include <sherd/users.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -393,6 +394,15 @@ int sherd_accept_loss(struct sherd_client *c, enum sherd_outcome *outcome)
 {
     SHERD_ASSERT(c != NULL);
     *outcome = cli_world_outcome();
+    return 0;
+}
+
+int sherd_keeper_migrate(struct sherd_client *c, enum sherd_outcome *outcome,
+                         char reason[SHERD_KEEPER_REASON_SIZE])
+{
+    SHERD_ASSERT(c != NULL);
+    *outcome = cli_world_outcome();
+    snprintf(reason, SHERD_KEEPER_REASON_SIZE, "%s", *outcome == SHERD_CONFLICT ? "no etcd" : "");
     return 0;
 }
 

@@ -1,5 +1,5 @@
 /* fuzz_keeper - the keeper's file, whatever is in it: refused by name, or its map comes out byte
- * for byte and is written to the same file again.
+ * for byte and is encoded to the same file again.
  *
  * An input: u8, then the file. An odd u8 sets the file's checksum right, so that what stands before
  * it is met. The file is real, in a folder of its own below $TMPDIR or /dev/shm. */
@@ -9,34 +9,28 @@
 #include <unistd.h>
 
 #include "coord/membership/map_codec.h"
-#include "server/common/keeper_file.h"
+#include "server/lease/keeper_file.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/folder.h"
 
 enum { HEAD_BYTES = 16, HASH_BYTES = 8 };
 
-static struct sherd_keeper_file folder;
+static char folder[1000];
 
 static void path_of(const char *name, char out[1200])
 {
-    snprintf(out, 1200, "%s/%s", folder.directory, name);
+    snprintf(out, 1200, "%s/%s", folder, name);
 }
 
-static void leave(void)
-{
-    sherd_keeper_file_close(&folder);
-    folder_remove(folder.directory);
-}
+static void leave(void) { folder_remove(folder); }
 
 static void enter(void)
 {
     const char *base = getenv("TMPDIR");
-    char name[1000];
 
     if (base == NULL) base = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
-    snprintf(name, sizeof(name), "%s/sherd-fuzz-XXXXXX", base);
-    SHERD_ASSERT(mkdtemp(name) != NULL);
-    SHERD_ASSERT(sherd_keeper_file_open(&folder, name, false) == 0);
+    snprintf(folder, sizeof(folder), "%s/sherd-fuzz-XXXXXX", base);
+    SHERD_ASSERT(mkdtemp(folder) != NULL);
     atexit(leave);
 }
 
@@ -48,22 +42,6 @@ static void put_file(struct sherd_bytes bytes)
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     SHERD_ASSERT(fd >= 0 && write(fd, bytes.data, bytes.size) == (ssize_t)bytes.size);
     close(fd);
-}
-
-/* Whether the file holds these bytes and nothing else. */
-static bool file_is(struct sherd_bytes bytes)
-{
-    char path[1200];
-    uint8_t *got = malloc(bytes.size + 1);
-
-    path_of("map", path);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    SHERD_ASSERT(fd >= 0 && got != NULL);
-    ssize_t size = read(fd, got, bytes.size + 1);
-    bool same = size == (ssize_t)bytes.size && memcmp(got, bytes.data, bytes.size) == 0;
-    close(fd);
-    free(got);
-    return same;
 }
 
 /* As the keeper does when it starts. */
@@ -86,7 +64,7 @@ static void check_file(struct sherd_bytes file)
     uint64_t live = 0;
 
     put_file(file);
-    int rc = sherd_keeper_file_read(&folder, &bytes, &size, &live);
+    int rc = sherd_keeper_file_load(folder, &bytes, &size, &live);
     SHERD_ASSERT(rc == 0 || rc == -EBADMSG || rc == -EPROTONOSUPPORT);
     if (rc != 0) {
         SHERD_ASSERT(bytes == NULL);
@@ -97,14 +75,17 @@ static void check_file(struct sherd_bytes file)
     fuzz_same(encoded, (struct sherd_bytes){(const uint8_t *)file.data + HEAD_BYTES, size});
     uint8_t *exact = fuzz_copy(encoded);
     look_into((struct sherd_bytes){exact, size});
-    SHERD_ASSERT(sherd_keeper_file_write(&folder, encoded, live) == 0 && file_is(file));
+    uint8_t *again = sherd_keeper_file_encode(encoded, live, &size);
+    SHERD_ASSERT(again != NULL);
+    fuzz_same((struct sherd_bytes){again, size}, file);
+    free(again);
     free(exact);
     free(bytes);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    if (folder.directory[0] == '\0') enter();
+    if (folder[0] == '\0') enter();
     if (size == 0) return 0;
 
     uint8_t *copy = fuzz_copy((struct sherd_bytes){data + 1, size - 1});

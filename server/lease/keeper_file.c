@@ -1,13 +1,11 @@
-#include "server/common/keeper_file.h"
+#include "server/lease/keeper_file.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "coord/base/bytes.h"
 #include "coord/membership/map_codec.h"
-#include "server/common/directory.h"
 #include "server/common/whole_file.h"
 
 enum {
@@ -16,34 +14,6 @@ enum {
     HEAD_BYTES = 16,
     HASH_BYTES = 8,
 };
-
-int sherd_keeper_file_open(struct sherd_keeper_file *f, const char *directory, bool create)
-{
-    int lock = -1, rc;
-
-    f->lock = -1;
-    if (strlen(directory) >= sizeof(f->directory)) return -ENAMETOOLONG;
-    memcpy(f->directory, directory, strlen(directory) + 1);
-    rc = create ? sherd_directory_make(directory) : 0;
-    if (rc < 0) return rc;
-
-    lock = sherd_directory_lock(directory);
-    if (lock < 0) return lock;
-    f->lock = lock;
-    return 0;
-}
-
-void sherd_keeper_file_close(struct sherd_keeper_file *f)
-{
-    if (f->lock >= 0) close(f->lock);
-    f->lock = -1;
-}
-
-int sherd_keeper_file_read(const struct sherd_keeper_file *f, uint8_t **bytes, size_t *size,
-                           uint64_t *live)
-{
-    return sherd_keeper_file_load(f->directory, bytes, size, live);
-}
 
 int sherd_keeper_file_load(const char *directory, uint8_t **bytes, size_t *size, uint64_t *live)
 {
@@ -86,17 +56,4 @@ uint8_t *sherd_keeper_file_encode(struct sherd_bytes encoded, uint64_t live, siz
     at = sherd_bytes_put(at, encoded);
     sherd_bytes_put_u64(at, sherd_map_hash((struct sherd_bytes){data, *size - HASH_BYTES}));
     return data;
-}
-
-int sherd_keeper_file_write(const struct sherd_keeper_file *f, struct sherd_bytes encoded,
-                            uint64_t live)
-{
-    size_t size = 0;
-    uint8_t *data = sherd_keeper_file_encode(encoded, live, &size);
-
-    if (!data) return -ENOMEM;
-
-    int rc = sherd_whole_file_write(f->directory, "map", (struct sherd_bytes){data, size});
-    free(data);
-    return rc;
 }
