@@ -5,3 +5,5 @@ sherd_add_test(unit keeper_inbox SOURCES unit/server/keeper/keeper_world.c
   LINKS sherd_server_core -Wl,--wrap=sherd_keeper_serve)
 sherd_add_test(unit keeper_serials LINKS sherd_server_core)
 sherd_add_test(unit keeper_load LINKS sherd_fake_engine)
+sherd_add_test(unit candidate SOURCES unit/server/keeper/keeper_world.c
+  LINKS sherd_server_core LABELS tsan WAITS SECONDS 6)
