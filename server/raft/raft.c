@@ -43,6 +43,12 @@ struct sherd_raft {
     struct sherd_raft_cleaner cleaner;
 };
 
+/* NOLINTNEXTLINE(readability-function-size): the nesting is the macro's */
+static void append_all(struct sherd_raft_jobs *to, struct sherd_raft_jobs *from)
+{
+    STAILQ_CONCAT(to, from);
+}
+
 /* Returns 0 while it is not known. */
 static uint64_t cluster_time_ms(const struct sherd_raft *raft, uint64_t now_us)
 {
@@ -119,7 +125,7 @@ static void begin_jobs(struct sherd_raft *raft)
     enum sherd_outcome refusal;
 
     pthread_mutex_lock(&raft->lock);
-    STAILQ_CONCAT(&raft->waiting, &raft->submitted);
+    append_all(&raft->waiting, &raft->submitted);
     pthread_mutex_unlock(&raft->lock);
     while ((job = STAILQ_FIRST(&raft->waiting)) != NULL && judge(raft, job, &refusal)) {
         STAILQ_REMOVE_HEAD(&raft->waiting, link);
@@ -196,11 +202,11 @@ void sherd_raft_stop(struct sherd_raft *raft, struct sherd_raft_jobs *ended)
     sherd_etcd_wake(raft->etcd);
     pthread_join(raft->thread, NULL);
     sherd_etcd_close(raft->etcd); /* ends those that are running */
-    STAILQ_CONCAT(&raft->waiting, &raft->submitted);
+    append_all(&raft->waiting, &raft->submitted);
     for (job = STAILQ_FIRST(&raft->waiting); job; job = STAILQ_NEXT(job, link))
         sherd_raft_job_end(job, SHERD_NO_QUORUM);
-    STAILQ_CONCAT(ended, &raft->ended);
-    STAILQ_CONCAT(ended, &raft->waiting);
+    append_all(ended, &raft->ended);
+    append_all(ended, &raft->waiting);
     pthread_mutex_destroy(&raft->lock);
     free(raft);
 }
@@ -224,13 +230,13 @@ void sherd_raft_take(struct sherd_raft *raft, struct sherd_raft_jobs *ended)
 
     if (raft->request_bytes == 0) return;
     pthread_mutex_lock(&raft->lock);
-    STAILQ_CONCAT(&taken, &raft->ended);
+    append_all(&taken, &raft->ended);
     bool was_held_up = atomic_exchange(&raft->result_bytes, 0) > RESULT_BYTES_MAX;
     pthread_mutex_unlock(&raft->lock);
     if (was_held_up) sherd_etcd_wake(raft->etcd);
     for (struct sherd_raft_job *job = STAILQ_FIRST(&taken); job; job = STAILQ_NEXT(job, link))
         raft->request_bytes -= job->size;
-    STAILQ_CONCAT(ended, &taken);
+    append_all(ended, &taken);
 }
 
 void sherd_raft_set_view(struct sherd_raft *raft, const struct sherd_raft_view *view)

@@ -12,6 +12,7 @@
 
 #include "coord/membership/membership.h"
 #include "coord/replica/partition.h"
+#include "coord/wire/raft.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
@@ -414,6 +415,45 @@ static void a_cache_begins_anew_whatever_default_does(void **state)
     assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_LIVE);
 }
 
+static void one_in_etcd_has_no_holders_and_few_rules(void **state)
+{
+    static const struct sherd_namespace unfit[] = {
+        {.kind = SHERD_CACHE}, {.tier = SHERD_TIER_MEMORY},
+        {.compress = 1},       {.min_shards = 1},
+        {.quota_bytes = 1},    {.value_bytes_max = SHERD_RAFT_VALUE_BYTES_MAX + 1},
+    };
+    struct sherd_namespace_change change = {.action = SHERD_NAMESPACE_CREATE};
+
+    (void)state;
+    for (size_t i = 0; i < LEN(unfit); i++) {
+        change.ns = unfit[i];
+        change.ns.strategy = SHERD_STRATEGY_RAFT;
+        strcpy(change.ns.name, "locks");
+        assert_int_equal(sherd_membership_change(&w.m, &change, w.now_ms), SHERD_REASON_BAD);
+    }
+    /* Its code is ignored, so it needs no nodes for one. */
+    change.ns = (struct sherd_namespace){.name = "locks", .k = 20, .strategy = SHERD_STRATEGY_RAFT};
+    assert_int_equal(sherd_membership_change(&w.m, &change, w.now_ms), SHERD_REASON_NONE);
+    expect_map();
+
+    const struct sherd_namespace *ns = find("locks");
+    assert_ptr_equal(sherd_namespaces_numbered(&w.map->namespaces, ns->id), ns);
+    for (uint16_t i = ns->first; i < ns->first + ns->partitions; i++)
+        assert_int_equal(sherd_partition_holders(&w.map->partitions[i]), 0);
+
+    change.action = SHERD_NAMESPACE_SET;
+    change.rules = SHERD_RULE_QUOTA;
+    change.ns.quota_bytes = 1;
+    assert_int_equal(sherd_membership_change(&w.m, &change, w.now_ms), SHERD_REASON_BAD);
+    assert_int_equal(ask(SHERD_NAMESPACE_SET, "locks", 0, 0), SHERD_REASON_NONE);
+    expect_map();
+    assert_int_equal(find("locks")->ttl_ms, 77);
+    assert_int_equal(ask(SHERD_NAMESPACE_DROP, "locks", 0, 0), SHERD_REASON_NONE);
+    expect_map();
+    create("coded", 2, 1);
+    assert_int_equal(find("coded")->strategy, SHERD_STRATEGY_ERASURE);
+}
+
 int main(void)
 {
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -423,6 +463,7 @@ int main(void)
         CASE(rules_change_and_the_code_stays),
         CASE(rules_that_are_not_named_stay),
         CASE(what_cannot_be_is_refused),
+        CASE(one_in_etcd_has_no_holders_and_few_rules),
         CASE(only_caches_shed_parity),
         CASE(there_are_sixteen_at_most),
         CASE(one_whose_nodes_are_gone_does_not_come),
