@@ -80,7 +80,7 @@ for size in 262145 5000000; do
 done
 expect 0 conf del --prefix l
 expect 1 conf get leader
-for command in "explain count" "watch --limit 1"; do
+for command in "explain count" du "watch --limit 1"; do
     # shellcheck disable=SC2086 # a list of words
     expect 2 conf $command --json
     prints UNSUPPORTED
