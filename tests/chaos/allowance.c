@@ -24,12 +24,27 @@ void allowance_lose(struct allowance *a, struct fault *x)
     a->back_us = 0;
 }
 
+static void note_end_of_episode(struct allowance *a)
+{
+    if (a->chaos->heard_us > a->silent_us && test_now_us() > a->silent_us) a->episode_us = 0;
+}
+
+bool allowance_hide_one(struct allowance *a, struct fault *x)
+{
+    note_end_of_episode(a);
+    if (a->episode_us != 0 || !allowance_may_lose_one(a)) return false;
+    allowance_lose(a, x);
+    x->silences = true;
+    a->episode_us = a->silent_us = test_now_us();
+    return true;
+}
+
 bool allowance_silence(struct allowance *a, struct fault *x, uint32_t nodes, uint32_t *ms)
 {
     uint64_t now_us = test_now_us(), limit_us = (uint64_t)a->chaos->vacate_after_ms * 500, end_us;
-    bool one = (nodes & 1) == 0 && (nodes & (nodes - 1)) == 0;
+    bool one = (nodes & (nodes - 1)) == 0;
 
-    if (a->chaos->heard_us > a->silent_us && now_us > a->silent_us) a->episode_us = 0;
+    note_end_of_episode(a);
     if (*ms * 1000ull > limit_us && one && a->episode_us == 0 && allowance_may_lose_one(a))
         allowance_lose(a, x);
     else if (a->episode_us != 0)

@@ -30,10 +30,13 @@ bool allowance_may_lose_one(const struct allowance *a);
 /* Records that the fault destroys state. */
 void allowance_lose(struct allowance *a, struct fault *x);
 
-/* Admits a fault that hides `nodes` from the keeper for `ms`, or returns false. One node other than
- * the keeper's may stay hidden until it is marked out, if a loss is allowed. Otherwise `ms` is
+/* Admits a fault that hides `nodes` from the keeper for `ms`, or returns false. One node
+ * may stay hidden until it is marked out, if a loss is allowed. Otherwise `ms` is
  * shortened so that the whole episode ends long before that. */
 bool allowance_silence(struct allowance *a, struct fault *x, uint32_t nodes, uint32_t *ms);
+
+/* Admits a fault that hides one node for as long as it likes, or returns false. */
+bool allowance_hide_one(struct allowance *a, struct fault *x);
 
 /* Records that the fault has been undone. */
 void allowance_end_fault(struct allowance *a, struct fault *x);

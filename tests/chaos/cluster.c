@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <jansson.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -12,11 +13,11 @@
 #include <unistd.h>
 
 #include "coord/base/limits.h"
+#include "tests/chaos/dice.h"
 #include "tests/chaos/events.h"
+#include "tests/chaos/members.h"
 #include "tests/chaos/setup.h"
 #include "tests/support/folder.h"
-
-#define KEEPER CHAOS_STATE "/keeper" /* keeper_dir */
 
 enum {
     PATH_SIZE = PROCESS_ROOT_SIZE + 64,
@@ -68,7 +69,7 @@ static void list_seeds(struct chaos *c)
 /* Without keys, one file serves all servers and clients. */
 static void write_conf(struct chaos *c)
 {
-    char *path = c->conf, address[NET_ADDRESS_SIZE], state[PATH_SIZE];
+    char *path = c->conf, address[NET_ADDRESS_SIZE], state[PATH_SIZE], urls[MEMBERS_URLS_SIZE];
     FILE *file;
 
     snprintf(state, sizeof(state), "%s/" CHAOS_STATE, process_root());
@@ -76,12 +77,16 @@ static void write_conf(struct chaos *c)
     snprintf(path, sizeof(c->conf), "%s/chaos.conf", process_root());
     file = fopen(path, "we");
     if (file == NULL) test_fail("%s: %s", path, strerror(errno));
-    net_address(0, address);
     fprintf(file,
-            "cluster = \"chaos\"\ncode = \"%u+%u\"\nkeeper = \"tcp://%s:%u\"\n"
+            "cluster = \"chaos\"\ncode = \"%u+%u\"\n"
             "partitions = %u\nvacate_after_ms = %u\nmax_memory = \"256MiB\"\n"
             "security = \"none\"\n",
-            c->k, c->m, address, NET_KEEPER_PORT, c->partitions, c->vacate_after_ms);
+            c->k, c->m, c->partitions, c->vacate_after_ms);
+    members_urls(c, urls);
+    if (c->members > 0)
+        fprintf(file, "etcd = \"%s\"\n", urls);
+    else
+        fprintf(file, "keeper_dir = \"%s/" CHAOS_KEEPER "\"\n", process_root());
     if (c->durable)
         fprintf(file, "store = \"lmdb\"\nsync = \"always\"\nstate_dir = \"%s\"\n", state);
     else
@@ -130,7 +135,7 @@ void chaos_make(struct chaos *c)
     if (c->control == NULL) test_fail("%s: %s", path, strerror(errno));
     for (unsigned i = 0; i < c->hosts; i++)
         make_clock(c, i);
-    net_make(&c->net, c->hosts, c->nodes);
+    net_make(&c->net, c->hosts + c->members, c->nodes);
     proxy_start(&c->proxy, &c->net, random);
 }
 
@@ -138,15 +143,14 @@ void chaos_make(struct chaos *c)
 
 static const char *name_of(const struct chaos *c, unsigned host, char out[48])
 {
-    bool is_node = host < c->nodes;
+    const char *kind = host < c->nodes ? "node" : host < c->hosts ? "client" : "etcd";
+    unsigned first = host < c->nodes ? 0 : host < c->hosts ? c->nodes : c->hosts;
 
-    snprintf(out, 48, "%s-%u-%u", is_node ? "node" : "client", is_node ? host : host - c->nodes,
-             c->processes[host].starts);
+    snprintf(out, 48, "%s-%u-%u", kind, host - first, c->processes[host].starts);
     return out;
 }
 
-/* die_at: NULL, or where it is to die. */
-static void start(struct chaos *c, unsigned host, const char *const *argv, const char *die_at)
+void chaos_start(struct chaos *c, unsigned host, const char *const *argv, const char *die_at)
 {
     char name[48], path[PATH_SIZE], clock[PATH_SIZE + 32], step[64];
     char credential[CHAOS_PATH_SIZE + 32];
@@ -167,22 +171,17 @@ static void start(struct chaos *c, unsigned host, const char *const *argv, const
 
 void chaos_start_node(struct chaos *c, unsigned node)
 {
-    char keeper[PATH_SIZE], number[16];
+    char number[16];
     const char *argv[9] = {SHERD_SERVER, "--config", c->node_confs[node]}, **more = argv + 3;
 
-    snprintf(keeper, sizeof(keeper), "%s/" KEEPER, process_root());
     snprintf(number, sizeof(number), "%u", node);
     if (!c->has_keys) {
         *more++ = "--self";
         *more++ = number;
     }
-    if (node == 0 && !c->has_keys) {
-        *more++ = "--keeper-dir";
-        *more++ = keeper;
-    }
     if (node == 0 && c->processes[0].starts == 0) *more = "--init";
-    if (node == 0 && c->keepers_lost > 0) *more = "--keeper-lost";
-    start(c, node, argv, NULL);
+    if (node == c->rescuer && c->keepers_lost > 0) *more = "--keeper-lost";
+    chaos_start(c, node, argv, NULL);
 }
 
 void chaos_start_worker(struct chaos *c, unsigned worker, const char *die_at)
@@ -201,7 +200,7 @@ void chaos_start_worker(struct chaos *c, unsigned worker, const char *die_at)
     snprintf(process, sizeof(process), "%u", c->next_process);
     snprintf(seed, sizeof(seed), "%llu", (unsigned long long)(c->seed + c->next_process));
     c->control->busy[h] = 0;
-    start(c, h, argv, die_at);
+    chaos_start(c, h, argv, die_at);
 }
 
 static void wait_killed(struct chaos *c, unsigned host)
@@ -219,12 +218,12 @@ static void wait_killed(struct chaos *c, unsigned host)
 
 void chaos_kill_set(struct chaos *c, uint32_t hosts)
 {
-    for (unsigned i = 0; i < c->hosts; i++) {
+    for (unsigned i = 0; i < c->net.hosts; i++) {
         if (!(hosts >> i & 1)) continue;
         TEST_CHECK(c->processes[i].pid > 0);
         kill(c->processes[i].pid, SIGKILL);
     }
-    for (unsigned i = 0; i < c->hosts; i++)
+    for (unsigned i = 0; i < c->net.hosts; i++)
         if (hosts >> i & 1) wait_killed(c, i);
 }
 
@@ -246,14 +245,16 @@ void chaos_wipe(struct chaos *c, unsigned node)
     remove_folder(path);
 }
 
-void chaos_wipe_keeper(struct chaos *c)
+void chaos_wipe_keeper(struct chaos *c, unsigned rescuer)
 {
-    char path[PATH_SIZE];
+    char path[PATH_SIZE], lost[PATH_SIZE];
 
-    TEST_CHECK(c->processes[0].pid == 0);
-    snprintf(path, sizeof(path), "%s/" KEEPER, process_root());
-    remove_folder(path);
-    c->keepers_lost++;
+    snprintf(path, sizeof(path), "%s/" CHAOS_KEEPER, process_root());
+    path_of("lost-", c->keepers_lost++, lost);
+    chaos_kill_set(c, all_members(c));
+    TEST_CHECK(rename(path, lost) == 0); /* at one stroke, since servers are using it */
+    members_start(c, all_members(c));
+    c->rescuer = rescuer;
 }
 
 /* A server moves a damaged store aside (server/node/local_node.c). */
@@ -276,11 +277,17 @@ void chaos_signal(struct chaos *c, unsigned host, int number)
         test_fail("host %u cannot be signalled: %s", host, strerror(errno));
 }
 
+void chaos_signal_set(struct chaos *c, uint32_t hosts, int number)
+{
+    for (unsigned i = 0; i < c->net.hosts; i++)
+        if ((hosts & bit(i)) && c->processes[i].pid != 0) chaos_signal(c, i, number);
+}
+
 void chaos_check(struct chaos *c)
 {
     char name[48];
 
-    for (unsigned i = 0; i < c->hosts; i++) {
+    for (unsigned i = 0; i < c->net.hosts; i++) {
         struct chaos_process *p = &c->processes[i];
         int code = p->pid == 0 ? PROCESS_LOST : process_wait(p->pid, 0);
         if (code == PROCESS_LOST) continue;
@@ -316,25 +323,61 @@ struct cluster chaos_cluster(const struct chaos *c)
     return out;
 }
 
-static bool has_heard_keeper(struct cluster *cluster, unsigned node)
+/* What a node knows of the keeper. */
+struct witness {
+    bool has_heard;
+    unsigned holder;
+    uint64_t term; /* 0: no keeper has announced itself */
+};
+
+static uint64_t hex_of(const json_t *text)
 {
-    static const char name[] = "\"keeper_heard_ms_ago\":";
+    return json_is_string(text) ? strtoull(json_string_value(text), NULL, 16) : 0;
+}
+
+static struct witness ask_witness(struct cluster *cluster, unsigned node)
+{
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
     char *text = NULL;
-    const char *at = NULL;
-    bool heard;
+    bool has_answered = sherd_node_stats(cluster->client, (uint16_t)node, &outcome, &text) == 0 &&
+                        outcome == SHERD_OK;
+    json_t *stats = has_answered ? json_loads(text, 0, NULL) : NULL;
+    json_t *lease = json_object_get(stats, "lease"),
+           *ago = json_object_get(stats, "keeper_heard_ms_ago");
+    struct witness w = {
+        .has_heard = ago != NULL && json_integer_value(ago) < HEARD_MS,
+        .holder = (unsigned)json_integer_value(json_object_get(lease, "holder")),
+    };
 
-    if (sherd_node_stats(cluster->client, (uint16_t)node, &outcome, &text) == 0 &&
-        outcome == SHERD_OK)
-        at = strstr(text, name);
-    heard = at != NULL && strtoul(at + sizeof(name) - 1, NULL, 10) < HEARD_MS;
+    if (json_string_length(json_object_get(lease, "endpoint")) > 0)
+        w.term = hex_of(json_object_get(lease, "term"));
+    json_decref(stats);
     free(text);
-    return heard;
+    return w;
+}
+
+static void note_keeper(struct chaos *c, const struct witness *witnesses, uint64_t began_us)
+{
+    static uint64_t term;
+
+    for (const struct witness *w = witnesses; w < witnesses + c->nodes; w++) {
+        unsigned agreeing = 0;
+
+        for (unsigned i = 0; i < c->nodes; i++)
+            agreeing += witnesses[i].has_heard && witnesses[i].term == w->term;
+        if (w->term == 0 || 2 * agreeing <= c->nodes) continue;
+        c->terms += w->term != term;
+        term = w->term;
+        c->keeper = w->holder;
+        c->keeper_us = began_us;
+        return;
+    }
 }
 
 static void look(struct chaos *c, struct cluster *cluster)
 {
     struct cluster_node_stats stats[NET_HOSTS_MAX] = {0};
+    struct witness witnesses[NET_HOSTS_MAX] = {0};
     uint64_t began_us = test_now_us(), version = 0;
     unsigned weak = 0;
     bool clean = true, whole = true, heard = true;
@@ -345,13 +388,15 @@ static void look(struct chaos *c, struct cluster *cluster)
     }
     for (unsigned i = 0; i < c->nodes; i++) {
         const struct cluster_node_stats *s = &stats[i];
-        heard = heard && s->map_version > 0 && has_heard_keeper(cluster, i);
+        if (s->map_version > 0) witnesses[i] = ask_witness(cluster, i);
+        heard = heard && witnesses[i].has_heard;
         bool votes = s->voting == c->partitions && s->live == version && version > 0;
         weak += !votes;
         clean = clean && votes && s->learning + s->sealing + s->unclean + s->lost == 0 &&
                 s->rescan + s->backlog == 0;
         whole = whole && s->repair_list + s->undecided + s->undecided_queue == 0;
     }
+    note_keeper(c, witnesses, began_us);
     c->weak = weak;
     c->map_version = version;
     c->looked_us = began_us;

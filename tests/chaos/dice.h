@@ -17,6 +17,10 @@ static inline uint32_t between(struct dice *d, uint32_t low, uint32_t high)
 static inline uint32_t bit(unsigned host) { return 1u << host; }
 static inline uint32_t all_nodes(const struct chaos *c) { return bit(c->nodes) - 1; }
 static inline uint32_t all_hosts(const struct chaos *c) { return bit(c->hosts) - 1; }
+static inline uint32_t all_members(const struct chaos *c)
+{
+    return (bit(c->members) - 1) << c->hosts;
+}
 
 /* Draws `count` of the hosts in `among`, or all of them if there are fewer. */
 uint32_t pick_hosts(struct dice *d, uint32_t among, unsigned count);

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 
 #include "tests/chaos/dice.h"
+#include "tests/chaos/keepers.h"
 #include "tests/chaos/links.h"
+#include "tests/chaos/members.h"
 
 enum {
     SECOND_US = 1000000,
@@ -37,21 +39,11 @@ static const bool has_hooks = false;
 
 /* ---- Beginning ---- */
 
-/* Only while no new map is on its way: a node that alone had it would need an operator. */
-static bool may_lose_keeper(const struct faults *f)
-{
-    return !f->allowance.losing && f->chaos->clean_us + ALLOWANCE_FRESH_US > test_now_us();
-}
-
-/* Who is dead by now comes back with nothing; every other time, the keeper too. */
+/* Who is dead by now comes back with nothing. */
 static void lose_nodes(struct faults *f, struct fault *x)
 {
     struct chaos *c = f->chaos;
 
-    if ((x->a & bit(0)) && may_lose_keeper(f) && f->keeper_loss_chances++ % 2 == 0) {
-        chaos_say(c, "the keeper's folder is lost");
-        chaos_wipe_keeper(c);
-    }
     allowance_lose(&f->allowance, x);
     for (unsigned i = 0; i < c->nodes; i++)
         if (c->durable && (x->a & bit(i))) chaos_wipe(c, i);
@@ -60,7 +52,7 @@ static void lose_nodes(struct faults *f, struct fault *x)
 static bool begin_kill(struct faults *f, struct fault *x, struct dice *d, uint32_t *ms)
 {
     struct chaos *c = f->chaos;
-    uint32_t node = x->kind == FAULT_KILL_KEEPER ? 0 : roll(d, c->nodes);
+    uint32_t node = roll(d, c->nodes);
     bool keeps;
 
     *ms = roll(d, 8) == 0 ? c->vacate_after_ms + roll(d, 3000) : between(d, 1, 3000);
@@ -78,14 +70,37 @@ static bool begin_kill(struct faults *f, struct fault *x, struct dice *d, uint32
     return true;
 }
 
+/* Every other time the keeper's state is lost too, but only while no new map is on its way: a node
+ * that alone had it would need an operator. Nobody can succeed such a keeper until it is back. */
+static bool begin_kill_keeper(struct faults *f, struct fault *x, struct dice *d, uint32_t *ms)
+{
+    struct chaos *c = f->chaos;
+    bool may_lose_state = c->clean_us + ALLOWANCE_FRESH_US > test_now_us() && !c->has_keys &&
+                          chaos_are_up(c, all_members(c));
+    bool keeps = c->durable && roll(d, 3) > 0;
+
+    if (!keepers_aim(&f->allowance, x, d, ms)) return false;
+    if (may_lose_state && f->keeper_loss_chances++ % 2 == 1) {
+        chaos_say(c, "the keeper's state is lost");
+        chaos_wipe_keeper(c, (unsigned)__builtin_ctz(x->a));
+        x->deposed_us = 0;
+        keeps = false;
+    }
+    chaos_say(c, "kill the keeper, node %s, to be started again %s", show_hosts(x->a),
+              keeps ? "with its state" : "empty");
+    chaos_kill_set(c, x->a);
+    f->kept += keeps;
+    if (!keeps) lose_nodes(f, x);
+    return true;
+}
+
 /* Whoever is silent meanwhile for another reason could be silent for too long. */
 static bool begin_kill_all(struct faults *f, struct fault *x, struct dice *d, uint32_t *ms)
 {
     struct chaos *c = f->chaos;
 
     *ms = between(d, 1, 2000);
-    for (unsigned i = 0; i < c->nodes; i++)
-        if (!chaos_is_up(c, i)) return false;
+    if (!chaos_are_up(c, all_nodes(c))) return false;
     if (!allowance_silence(&f->allowance, x, all_nodes(c), ms)) return false;
     x->a = all_nodes(c);
     chaos_say(c, "kill all nodes at once, to be started again, with their state, after %u ms", *ms);
@@ -145,7 +160,7 @@ static void start_nodes(struct faults *f, uint32_t set)
     chaos_say(c, "node %s started", show_hosts(set));
 }
 
-/* Enough nodes besides the keeper's are there to lose, and k voters acknowledge no write. */
+/* Enough nodes are there to lose, and k voters acknowledge no write. */
 static bool can_return(const struct chaos *c) { return c->durable && c->m >= 2 && c->k >= c->m; }
 
 static void wait_checking(struct chaos *c, uint32_t ms)
@@ -156,28 +171,34 @@ static void wait_checking(struct chaos *c, uint32_t ms)
     }
 }
 
+struct survivor {
+    struct cluster cluster;
+    unsigned node;
+};
+
 static bool is_marked_out(void *context)
 {
-    struct cluster *cluster = context;
+    struct survivor *survivor = context;
+    struct cluster *cluster = &survivor->cluster;
     struct cluster_node_stats stats;
     struct sherd_cluster_info info;
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
 
     /* The answer of a node brings the client the newest map. */
-    return cluster_node_stats(cluster, 0, &stats) &&
+    return cluster_node_stats(cluster, survivor->node, &stats) &&
            sherd_cluster_describe(cluster->client, &outcome, &info) == 0 && outcome == SHERD_OK &&
            info.degraded == info.partitions && info.unclean == 0;
 }
 
 static void mark_out(struct chaos *c, uint32_t nodes)
 {
-    struct cluster cluster = chaos_cluster(c);
+    struct survivor survivor = {chaos_cluster(c), (unsigned)__builtin_ctz(~nodes)};
 
     chaos_say(c, "kill nodes %s, until they are marked out", show_hosts(nodes));
     chaos_kill_set(c, nodes);
-    if (!test_wait(is_marked_out, &cluster, 4ULL * c->vacate_after_ms * test_patience()))
+    if (!test_wait(is_marked_out, &survivor, 4ULL * c->vacate_after_ms * test_patience()))
         test_fail("nodes %s are not marked out", show_hosts(nodes));
-    sherd_close(cluster.client);
+    sherd_close(survivor.cluster.client);
 }
 
 static void pause_clients(struct chaos *c)
@@ -192,9 +213,9 @@ static void pause_clients(struct chaos *c)
 static bool begin_return(struct faults *f, struct fault *x, struct dice *d, uint32_t *ms)
 {
     struct chaos *c = f->chaos;
-    uint32_t first = pick_hosts(d, all_nodes(c) & ~bit(0), c->m - 1);
-    uint32_t last = pick_hosts(d, all_nodes(c) & ~bit(0) & ~first, 1);
-    uint32_t wiped = pick_hosts(d, all_nodes(c) & ~bit(0) & ~first & ~last, 1);
+    uint32_t first = pick_hosts(d, all_nodes(c), c->m - 1);
+    uint32_t last = pick_hosts(d, all_nodes(c) & ~first, 1);
+    uint32_t wiped = pick_hosts(d, all_nodes(c) & ~first & ~last, 1);
     struct cluster cluster;
 
     *ms = 1;
@@ -231,13 +252,11 @@ static bool begin_stop(struct faults *f, struct fault *x, struct dice *d, uint32
     uint32_t set = pick_hosts(d, all_nodes(c), count);
 
     *ms = roll(d, 5) == 0 ? between(d, 2000, 10000) : between(d, 50, 2500);
-    for (unsigned i = 0; i < c->nodes; i++)
-        if ((set & bit(i)) && !chaos_is_up(c, i)) return false;
+    if (!chaos_are_up(c, set)) return false;
     if (!allowance_silence(&f->allowance, x, set, ms)) return false;
     x->a = set;
     chaos_say(c, "stop node %s for %u ms", show_hosts(set), *ms);
-    for (unsigned i = 0; i < c->nodes; i++)
-        if (set & bit(i)) chaos_signal(c, i, SIGSTOP);
+    chaos_signal_set(c, set, SIGSTOP);
     return true;
 }
 
@@ -315,8 +334,14 @@ static bool begin_clock(struct faults *f, struct fault *x, struct dice *d, uint3
 static bool begin(struct faults *f, struct fault *x, struct dice *d, uint32_t *ms)
 {
     switch (x->kind) {
-    case FAULT_KILL:
-    case FAULT_KILL_KEEPER: return begin_kill(f, x, d, ms);
+    case FAULT_KILL: return begin_kill(f, x, d, ms);
+    case FAULT_KILL_KEEPER: return begin_kill_keeper(f, x, d, ms);
+    case FAULT_STOP_KEEPER:
+    case FAULT_ISOLATE_KEEPER:
+    case FAULT_KEEPER_NO_ETCD:
+    case FAULT_MEMBER_KILL:
+    case FAULT_MEMBER_STOP:
+    case FAULT_MEMBER_CUT: return keepers_begin(&f->allowance, x, d, ms);
     case FAULT_WIPE: return begin_wipe(f, x, d, ms);
     case FAULT_STOP:
     case FAULT_STOP_SOME: return begin_stop(f, x, d, ms);
@@ -339,11 +364,10 @@ static bool begin(struct faults *f, struct fault *x, struct dice *d, uint32_t *m
 
 /* ---- Ending ---- */
 
-static void continue_nodes(struct chaos *c, uint32_t set)
+static void continue_hosts(struct chaos *c, uint32_t set)
 {
-    for (unsigned i = 0; i < c->nodes; i++)
-        if ((set & bit(i)) && c->processes[i].stopped) chaos_signal(c, i, SIGCONT);
-    chaos_say(c, "node %s goes on", show_hosts(set));
+    chaos_signal_set(c, set, SIGCONT);
+    chaos_say(c, "host %s goes on", show_hosts(set));
 }
 
 static void end_client(struct chaos *c, struct fault *x)
@@ -367,8 +391,14 @@ static void end(struct faults *f, struct fault *x)
     case FAULT_KILL_KEEPER:
     case FAULT_WIPE:
     case FAULT_KILL_ALL: start_nodes(f, x->a); break;
+    case FAULT_MEMBER_KILL: members_start(c, x->a); break;
     case FAULT_STOP:
-    case FAULT_STOP_SOME: continue_nodes(c, x->a); break;
+    case FAULT_STOP_KEEPER:
+    case FAULT_MEMBER_STOP:
+    case FAULT_STOP_SOME: continue_hosts(c, x->a); break;
+    case FAULT_ISOLATE_KEEPER:
+    case FAULT_KEEPER_NO_ETCD:
+    case FAULT_MEMBER_CUT:
     case FAULT_HALVES:
     case FAULT_ONE_WAY:
     case FAULT_LINK:
@@ -386,19 +416,26 @@ static void end(struct faults *f, struct fault *x)
 }
 
 /* A client that has come to its step is replaced soon, and not only at the end of the fault. */
-static bool is_over(const struct faults *f, const struct fault *x)
+static bool is_over(const struct faults *f, struct fault *x)
 {
+    if (x->deposed_us != 0) keepers_await_successor(f->chaos, x);
+    if (x->deposed_us != 0) return false;
     return test_now_us() >= x->end_us ||
            (x->kind == FAULT_CLIENT_STEP && f->chaos->processes[__builtin_ctz(x->a)].pid == 0);
 }
 
 /* ---- The turn ---- */
 
-/* How many of the kinds there are. */
-static unsigned kind_count(const struct faults *f)
+static bool is_possible(const struct faults *f, unsigned kind)
 {
-    if (can_return(f->chaos)) return FAULT_KINDS;
-    return f->chaos->durable ? FAULT_RETURN : FAULT_KILL_ALL;
+    if (kind > FAULT_RETURN) return f->chaos->members > 0;
+    if (kind == FAULT_RETURN) return can_return(f->chaos);
+    return kind != FAULT_KILL_ALL || f->chaos->durable;
+}
+
+static unsigned weight_of(const struct faults *f, unsigned kind)
+{
+    return is_possible(f, kind) ? kinds[kind].weight : 0;
 }
 
 static bool troubles_servers(enum fault_kind kind)
@@ -408,22 +445,22 @@ static bool troubles_servers(enum fault_kind kind)
 
 static bool is_missing(const struct faults *f, unsigned kind)
 {
-    return f->counts[kind] == 0 && (kind != FAULT_CLIENT_STEP || has_hooks);
+    return f->counts[kind] == 0 && is_possible(f, kind) && (kind != FAULT_CLIENT_STEP || has_hooks);
 }
 
 static enum fault_kind pick_kind(const struct faults *f, struct dice *d)
 {
-    unsigned count = kind_count(f), first = roll(d, 2 * count), sum = 0, at;
+    unsigned count = FAULT_KINDS, first = roll(d, 2 * count), sum = 0, at;
 
     /* Every other time one that has not come yet, if there is any. */
     for (unsigned i = first; first < count && i < first + count; i++)
         if (is_missing(f, i % count)) return (enum fault_kind)(i % count);
     for (unsigned i = 0; i < count; i++)
-        sum += kinds[i].weight;
+        sum += weight_of(f, i);
     at = roll(d, sum);
     for (unsigned i = 0; i < count; i++) {
-        if (at < kinds[i].weight) return (enum fault_kind)i;
-        at -= kinds[i].weight;
+        if (at < weight_of(f, i)) return (enum fault_kind)i;
+        at -= weight_of(f, i);
     }
     abort();
 }
@@ -455,10 +492,20 @@ static bool is_calm(const struct faults *f)
 {
     for (unsigned i = 0; i < FAULTS_AT_ONCE; i++)
         if (f->list[i].active && troubles_servers(f->list[i].kind)) return false;
-    return !f->allowance.losing && f->chaos->weak == 0;
+    return !f->allowance.losing && f->chaos->weak == 0 &&
+           f->chaos->heard_us > f->allowance.silent_us;
 }
 
-/* The loss of m, and their return, come once it is calm. */
+/* The loss of m and their return come only once it is calm, and so does a fault that deposes the
+ * keeper if it has not found its chance by itself. */
+static bool needs_calm(const struct faults *f, enum fault_kind kind)
+{
+    bool deposes = kind == FAULT_KILL_KEEPER || kind == FAULT_STOP_KEEPER ||
+                   kind == FAULT_ISOLATE_KEEPER || kind == FAULT_KEEPER_NO_ETCD;
+
+    return kind == FAULT_WIPE || kind == FAULT_RETURN || (deposes && is_missing(f, kind));
+}
+
 static enum fault_kind choose_kind(struct faults *f, struct dice *d)
 {
     enum fault_kind kind = pick_kind(f, d);
@@ -467,7 +514,7 @@ static enum fault_kind choose_kind(struct faults *f, struct dice *d)
         f->awaited_until_us = 0;
         return f->awaited;
     }
-    if (kind != FAULT_WIPE && kind != FAULT_RETURN) return is_spared(f, kind) ? FAULT_KINDS : kind;
+    if (!needs_calm(f, kind)) return is_spared(f, kind) ? FAULT_KINDS : kind;
     if (f->awaited_until_us < test_now_us()) {
         f->awaited = kind;
         f->awaited_until_us = test_now_us() + WIPE_WAIT_US;
@@ -556,7 +603,7 @@ void faults_say(const struct faults *f)
     for (unsigned i = 0; i < FAULT_KINDS; i++)
         if (f->counts[i] > 0)
             test_say("fault: %-33s %llu times", kinds[i].text, (unsigned long long)f->counts[i]);
-    test_say("fault: %-33s %u times", "the keeper's folder lost", f->chaos->keepers_lost);
+    test_say("fault: %-33s %u times", "the keeper's state lost", f->chaos->keepers_lost);
     if (f->chaos->durable)
         test_say("killed one at a time, %llu servers came back with their state",
                  (unsigned long long)f->kept);
@@ -571,7 +618,7 @@ void faults_say(const struct faults *f)
 
 void faults_expect_all(const struct faults *f)
 {
-    for (unsigned i = 0; i < kind_count(f); i++)
+    for (unsigned i = 0; i < FAULT_KINDS; i++)
         if (is_missing(f, i)) test_fail("this has never happened: %s", kinds[i].text);
     if (f->chaos->durable && f->kept == 0) test_fail("no killed server came back with its state");
 }

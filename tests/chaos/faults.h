@@ -7,15 +7,16 @@
  * (m: or q - 1.) A node that is out for so long that its slots may go to others counts as one that
  * lost its state. Anything else (stops, cuts, delays, clocks, deaths of clients) may come at any
  * time, several at once. With a store on disk the state of two killed servers in three stays: they
- * were only silent; and all may be killed at once. The keeper's folder is lost with its node's
- * state only, and while the cluster is clean. Once in each run on disk, and now and then again, m
- * nodes stay away until they may be marked out, another loses its disk, and the m return.
+ * were only silent; and all may be killed at once. The keeper's folder, or etcd's data, is lost
+ * only together with the keeper's node, and while the cluster is clean. Once in each run on disk,
+ * and now and then again, m nodes stay away until they may be marked out, another loses its disk,
+ * and the m return.
  *
  * Servers' clocks differ by less than a minute, but all may leap a day ahead together, and back.
  * Clients' clocks are off by days.
  *
  * Step i draws from (seed, i) alone, and every other one prefers a kind that has not come yet, so
- * that two minutes see all; a step that is not allowed at that moment is left out, so two
+ * that three minutes see all; a step that is not allowed at that moment is left out, so two
  * runs of one seed try the same steps, but need not carry out the same ones. */
 #ifndef SHERD_TESTS_CHAOS_FAULTS_H
 #define SHERD_TESTS_CHAOS_FAULTS_H
@@ -33,7 +34,7 @@ struct faults {
     uint64_t next_us;
     uint32_t step;
     int64_t clock_low_ms;      /* servers' offsets are in low .. low + CLOCK_WIDTH_MS */
-    enum fault_kind awaited;   /* WIPE or RETURN: it is to come as soon as it is calm ... */
+    enum fault_kind awaited;   /* it is to come as soon as it is calm ... */
     uint64_t awaited_until_us; /* ... if that is before this */
     uint64_t counts[FAULT_KINDS];
     uint64_t kept; /* of the servers killed one at a time: they came back with their state */

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-static void cut(struct chaos *c, struct fault *x, uint32_t a, uint32_t b)
+void links_cut(struct chaos *c, struct fault *x, uint32_t a, uint32_t b)
 {
     struct net *n = &c->net;
 
@@ -23,7 +23,7 @@ static bool begin_halves(struct allowance *allowance, struct fault *x, struct di
     if (!allowance_silence(allowance, x, all_nodes(c), ms)) return false;
     x->both_ways = true;
     chaos_say(c, "cut hosts %s from all others for %u ms", show_hosts(side), *ms);
-    cut(c, x, side, all_hosts(c) & ~side);
+    links_cut(c, x, side, all_hosts(c) & ~side);
     return true;
 }
 
@@ -43,7 +43,7 @@ static bool begin_one_way(struct allowance *allowance, struct fault *x, struct d
     }
     if (!allowance_silence(allowance, x, all_nodes(c), ms)) return false;
     chaos_say(c, "nothing gets from %s to %s for %u ms", show_hosts(from), show_hosts(to), *ms);
-    cut(c, x, from, to);
+    links_cut(c, x, from, to);
     return true;
 }
 
@@ -53,10 +53,11 @@ static bool begin_link(struct allowance *allowance, struct fault *x, struct dice
     uint32_t a = bit(roll(d, c->nodes)), b = pick_hosts(d, all_nodes(c) & ~a, 1);
 
     *ms = between(d, 200, 8000);
-    if ((a | b) & 1 && !allowance_silence(allowance, x, (a | b) & ~1u, ms)) return false;
+    /* Either of them may be the keeper, or become it, and then does not hear the other. */
+    if (!allowance_silence(allowance, x, b, ms)) return false;
     x->both_ways = true;
     chaos_say(c, "cut the link of %s and %s for %u ms", show_hosts(a), show_hosts(b), *ms);
-    cut(c, x, a, b);
+    links_cut(c, x, a, b);
     return true;
 }
 
@@ -70,7 +71,7 @@ static bool begin_isolate(struct allowance *allowance, struct fault *x, struct d
     if (!allowance_silence(allowance, x, node, ms)) return false;
     x->both_ways = true;
     chaos_say(c, "isolate node %s for %u ms", show_hosts(node), *ms);
-    cut(c, x, node, all_hosts(c) & ~node);
+    links_cut(c, x, node, all_hosts(c) & ~node);
     return true;
 }
 
@@ -84,9 +85,9 @@ static bool begin_client_cut(struct chaos *c, struct fault *x, struct dice *d, u
     chaos_say(c, "cut client %s %s nodes %s for %u ms", show_hosts(worker),
               x->both_ways ? "and" : "(one way) from", show_hosts(from), *ms);
     if (roll(d, 2) == 0)
-        cut(c, x, worker, from);
+        links_cut(c, x, worker, from);
     else
-        cut(c, x, from, worker);
+        links_cut(c, x, from, worker);
     return true;
 }
 

@@ -5,7 +5,8 @@
 #   tests/chaos/long.sh             10 minutes each
 #   tests/chaos/long.sh --minutes N N minutes each
 #
-# Every third keeps its state on disk. Built with -O2 (preset hooks), to get through much: the normal
+# Every third keeps its state on disk, and every other its lease in etcd.
+# Built with -O2 (preset hooks), to get through much: the normal
 # run has the sanitizers. Prints how each ended and the sums of all; the last line is
 # `N passed, N failed`. What a failed one printed stays in build/chaos. Exit code 77: not root.
 set -u
@@ -34,13 +35,14 @@ cmake --preset hooks -Wno-dev -DBUILD_TESTING=ON >"$logs/build" && cmake --build
     exit 1
 }
 
-run() { # SEED STORE
+run() { # SEED STORE LEASE
     trap 'kill "$child"; wait; exit 143' TERM
-    SHERD_BUILD=build/hooks tests/chaos/run.sh --minutes "$minutes" --seed "$1" --store "$2" >"$logs/$1" &
+    SHERD_BUILD=build/hooks tests/chaos/run.sh --minutes "$minutes" --seed "$1" --store "$2" \
+        --lease "$3" >"$logs/$1" &
     child=$!
     if wait "$child"; then
         mv "$logs/$1" "$logs/$1.passed"
-        echo "seed $1, store $2: $(tail -n 1 "$logs/$1.passed")"
+        echo "seed $1, store $2, lease $3: $(tail -n 1 "$logs/$1.passed")"
     else
         cat "$logs/$1"
     fi
@@ -50,7 +52,8 @@ trap 'kill $(jobs -pr) 2>/dev/null; wait; exit 130' INT TERM
 first=$(date +%s)
 for seed in $(seq "$first" $((first + 5))); do
     while [ "$(jobs -pr | wc -l)" -ge 2 ]; do wait -n; done
-    run "$seed" "$([ $((seed % 3)) -eq 0 ] && echo lmdb || echo memory)" &
+    run "$seed" "$([ $((seed % 3)) -eq 0 ] && echo lmdb || echo memory)" \
+        "$([ $((seed % 2)) -eq 0 ] && echo etcd || echo folder)" &
 done
 wait
 

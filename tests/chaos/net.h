@@ -4,9 +4,9 @@
  * a namespace per host, each with one address. No namespace has a name: they are held by
  * descriptors and end with the processes in them, in whatever way those end.
  *
- * Host h < nodes is server h; the rest are clients. A host drops what comes from the hosts that it
- * is told to (nftables), so a cut can be one-way. Connections to the ports of a server go through
- * the proxy (proxy.h) of its host. Main thread only. */
+ * Host h < nodes is server h; the rest are clients and members of etcd. A host drops what comes
+ * from the hosts that it is told to (nftables), so a cut can be one-way. Connections to the ports
+ * of a server go through the proxy (proxy.h) of its host. Main thread only. */
 #ifndef SHERD_TESTS_CHAOS_NET_H
 #define SHERD_TESTS_CHAOS_NET_H
 
@@ -17,7 +17,7 @@
 enum {
     NET_HOSTS_MAX = 24,
     NET_PORT = 7500,        /* of every server */
-    NET_KEEPER_PORT = 7599, /* of server 0 */
+    NET_KEEPER_PORT = 7599, /* of whichever server is the keeper */
     NET_PROXY_PORT = 17500, /* NET_PORT and NET_KEEPER_PORT, as the proxy listens */
     NET_PROXY_KEEPER_PORT = 17599,
     NET_ADDRESS_SIZE = 32,

@@ -183,8 +183,8 @@ static void watch(const struct proxy *p, int fd, void *what, uint32_t events)
 
 static void accept_one(struct proxy *p, unsigned listener)
 {
-    bool is_keeper = listener == p->net->nodes;
-    unsigned node = is_keeper ? 0 : listener;
+    bool is_keeper = listener % 2 == 1;
+    unsigned node = listener / 2;
     struct sockaddr_in peer = {0},
                        server = address_of(node, is_keeper ? NET_KEEPER_PORT : NET_PORT);
     socklen_t size = sizeof(peer);
@@ -213,7 +213,7 @@ static void accept_one(struct proxy *p, unsigned listener)
 static bool is_listener(const struct proxy *p, const void *what)
 {
     return (const int *)what >= p->listeners &&
-           (const int *)what < p->listeners + NET_HOSTS_MAX + 1;
+           (const int *)what < p->listeners + LEN(p->listeners);
 }
 
 static void handle(struct proxy *p, const struct epoll_event *event, uint64_t now_us)
@@ -281,9 +281,8 @@ void proxy_start(struct proxy *p, const struct net *n, uint64_t seed)
     p->net = n;
     p->random = seed;
     p->epoll = epoll_create1(EPOLL_CLOEXEC);
-    for (unsigned i = 0; i < n->nodes; i++)
-        listen_at(p, i, i, NET_PROXY_PORT);
-    listen_at(p, n->nodes, 0, NET_PROXY_KEEPER_PORT);
+    for (unsigned i = 0; i < 2 * n->nodes; i++)
+        listen_at(p, i, i / 2, i % 2 == 1 ? NET_PROXY_KEEPER_PORT : NET_PROXY_PORT);
     net_leave(n);
     TEST_CHECK(pthread_create(&p->thread, NULL, run, p) == 0);
 }
@@ -292,7 +291,7 @@ void proxy_stop(struct proxy *p)
 {
     p->stop = true;
     pthread_join(p->thread, NULL);
-    for (unsigned i = 0; i <= p->net->nodes; i++)
+    for (unsigned i = 0; i < 2 * p->net->nodes; i++)
         close(p->listeners[i]);
     close(p->epoll);
 }

@@ -20,7 +20,7 @@ struct proxy {
     /* Between a host and a node, both ways; each piece is late by delay + 0 .. jitter. */
     _Atomic uint32_t delay_us[NET_HOSTS_MAX][NET_HOSTS_MAX], jitter_us;
     int epoll;
-    int listeners[NET_HOSTS_MAX + 1]; /* the last is the keeper's */
+    int listeners[2 * NET_HOSTS_MAX]; /* for each node its own port, and then its keeper's */
     struct proxy_pair *pairs;
     uint64_t random;
 };

@@ -5,6 +5,7 @@
  *   --seed N      everything that is drawn (1)    --store memory|lmdb     memory
  *   --tellers N   threads of each of the three clients that work in transactions (1)
  *   --security none|keys   with keys, `sherd cluster init` sets the cluster up (none)
+ *   --lease folder|etcd    the back end of the keeper's lease, without keys (folder)
  *   --capture FILE         tcpdump writes all traffic between the hosts to FILE
  *
  * Then everything is mended, and within a minute the cluster must be healthy, every key readable,
@@ -22,6 +23,8 @@
 #include "tests/chaos/events.h"
 #include "tests/chaos/faults.h"
 #include "tests/chaos/history.h"
+#include "tests/chaos/keepers.h"
+#include "tests/chaos/members.h"
 #include "tests/chaos/setup.h"
 #include "tests/cluster/harness/bank.h"
 #include "tests/cluster/harness/watcher.h"
@@ -33,7 +36,7 @@ enum {
     READ_MS = 10000,
     RECORDS_MS = 30000, /* until those of transactions whose client died are gone */
     CHECK_MS = 1800000,
-    FULL_MINUTES = 2, /* from here on, its figures must be within bounds */
+    FULL_MINUTES = 3, /* from here on, its figures must be within bounds */
     GAP_MAX_S = 45,   /* without a success: a pause for a loss of m, the loss, what comes on top */
     LONG_MINUTES = 5, /* longer runs have slower clients: the whole history is kept */
 };
@@ -53,7 +56,8 @@ static void usage(int code)
 {
     fprintf(code == 0 ? stdout : stderr,
             "usage: tests/chaos/run.sh [--minutes N] [--seed N] [--code K+M] [--nodes N] "
-            "[--store memory|lmdb] [--tellers N] [--security none|keys] [--capture FILE]\n");
+            "[--store memory|lmdb] [--tellers N] [--security none|keys] [--lease folder|etcd] "
+            "[--capture FILE]\n");
     exit(code);
 }
 
@@ -95,6 +99,12 @@ static bool parse_security(const char *text)
     return chaos.has_keys || strcmp(text, "none") == 0;
 }
 
+static bool parse_lease(const char *text)
+{
+    chaos.members = strcmp(text, "etcd") == 0 ? MEMBERS_COUNT : 0;
+    return chaos.members > 0 || strcmp(text, "folder") == 0;
+}
+
 static bool parse_option(const char *name, const char *value)
 {
     uint64_t number = 0;
@@ -105,6 +115,7 @@ static bool parse_option(const char *name, const char *value)
     if (strcmp(name, "--code") == 0) return parse_code(value);
     if (strcmp(name, "--store") == 0) return parse_store(value);
     if (strcmp(name, "--security") == 0) return parse_security(value);
+    if (strcmp(name, "--lease") == 0) return parse_lease(value);
     if (strcmp(name, "--capture") == 0) return *(capture_path = value) != '\0';
     is_number = parse_number(value, &number);
     if (strcmp(name, "--tellers") == 0) {
@@ -125,11 +136,12 @@ static void parse(int argc, char **argv)
     if (chaos.nodes == 0) chaos.nodes = chaos.k + chaos.m;
     /* One shard on each node is checked at the end; and a node is lost again and again. */
     if (chaos.nodes != chaos.k + chaos.m || chaos.nodes < 3 || chaos.m < 1 || chaos.k < 1 ||
-        chaos.nodes + CHAOS_WORKERS > NET_HOSTS_MAX)
+        chaos.nodes + CHAOS_WORKERS + chaos.members > NET_HOSTS_MAX)
         usage(2);
 }
 
 static const char *store_name(void) { return chaos.durable ? "lmdb" : "memory"; }
+static const char *lease_name(void) { return chaos.members > 0 ? "etcd" : "folder"; }
 
 /* Where a run that failed leaves its folder, before the watchman removes it. */
 static void keep_folder(void)
@@ -147,9 +159,9 @@ static void keep_folder(void)
         printf("logs and history are lost: %s: %s\n", place, strerror(errno));
     printf(
         "again: tests/chaos/run.sh --minutes %g --seed %llu --code %u+%u --store %s --tellers %u "
-        "--security %s\n",
+        "--security %s --lease %s\n",
         minutes, (unsigned long long)chaos.seed, chaos.k, chaos.m, store_name(), tellers,
-        chaos.has_keys ? "keys" : "none");
+        chaos.has_keys ? "keys" : "none", lease_name());
     fflush(stdout);
 }
 
@@ -192,6 +204,7 @@ static void start_all(void)
     struct cluster cluster;
     uint64_t ms;
 
+    members_start(&chaos, all_members(&chaos));
     for (unsigned i = 0; i < chaos.nodes; i++)
         chaos_start_node(&chaos, i);
     cluster = chaos_cluster(&chaos);
@@ -297,6 +310,11 @@ static void judge_watcher(const struct cluster *cluster)
     sherd_close(client);
 }
 
+static bool has_keeper(void *since_us)
+{
+    return chaos.heard_us > *(uint64_t *)since_us && chaos.keeper_us > *(uint64_t *)since_us;
+}
+
 static void end_all(void)
 {
     struct cluster cluster = chaos_cluster(&chaos);
@@ -304,6 +322,8 @@ static void end_all(void)
     uint64_t ms = cluster_wait_healthy(&cluster, HEALTHY_MS / test_patience());
 
     chaos_say(&chaos, "healthy %.1f s after the last fault", (double)ms / 1000);
+    if (!test_wait(has_keeper, &(uint64_t){test_now_us()}, HEALTHY_MS))
+        test_fail("there is no keeper");
     read_all(&cluster);
     if (chaos.durable && chaos.control->cache_hits == 0) test_fail("the cache never had a hit");
     if (tellers > 0) judge_bank(&cluster);
@@ -315,6 +335,8 @@ static void end_all(void)
     chaos_check(&chaos);
     for (unsigned i = 0; i < chaos.nodes; i++)
         chaos_end(&chaos, i);
+    chaos_kill_set(&chaos, all_members(&chaos));
+    keepers_expect_unique_maps(&chaos);
     proxy_stop(&chaos.proxy);
     chaos_expect_intact(&chaos);
     if (process_logs_have_findings()) test_fail("a sanitizer has spoken, or a shard was wrong");
@@ -354,10 +376,11 @@ int main(int argc, char **argv)
     setvbuf(stdout, NULL, _IOLBF, 0);
     parse(argc, argv);
     process_watch();
+    if (chaos.members > 0) members_require_etcd();
     net_go_first();
     chaos.began_us = test_now_us();
-    test_say("chaos: %g minutes, seed %llu, store %s", minutes, (unsigned long long)chaos.seed,
-             store_name());
+    test_say("chaos: %g minutes, seed %llu, store %s, lease %s", minutes,
+             (unsigned long long)chaos.seed, store_name(), lease_name());
     chaos_make(&chaos);
     atexit(keep_folder);
     faults_init(&faults, &chaos);
