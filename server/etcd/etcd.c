@@ -204,11 +204,11 @@ static void collect_responses(struct sherd_etcd *etcd, struct call *call)
     }
 }
 
+/* The error names no member, so that a log of changes has one line for a whole outage. */
 static void time_out(struct sherd_etcd *etcd, struct call *call)
 {
-    if (*call->error == '\0') blame(etcd, call, etcd->preferred, "no answer in time");
     if (call->exchanges[etcd->preferred]) avoid(etcd, etcd->preferred);
-    end(call, -ENOTCONN);
+    end_because(call, -ENOTCONN, "etcd does not answer in time");
 }
 
 static struct call *add_call(struct sherd_etcd *etcd, struct sherd_etcd_request request,

@@ -249,10 +249,14 @@ void chaos_wipe_keeper(struct chaos *c, unsigned rescuer)
 {
     char path[PATH_SIZE], lost[PATH_SIZE];
 
-    snprintf(path, sizeof(path), "%s/" CHAOS_KEEPER, process_root());
     path_of("lost-", c->keepers_lost++, lost);
+    snprintf(path, sizeof(path), "%s/" CHAOS_KEEPER, process_root());
+    if (c->members == 0) TEST_CHECK(rename(path, lost) == 0); /* at once: servers are using it */
     chaos_kill_set(c, all_members(c));
-    TEST_CHECK(rename(path, lost) == 0); /* at one stroke, since servers are using it */
+    for (unsigned i = 0; i < c->members; i++) {
+        path_of(CHAOS_MEMBER, i, path);
+        remove_folder(path);
+    }
     members_start(c, all_members(c));
     c->rescuer = rescuer;
 }

@@ -14,7 +14,8 @@ enum { CHAOS_WORKERS = 3, CHAOS_SEEDS_SIZE = 40 * NET_HOSTS_MAX, CHAOS_ASK_MS = 
 enum { CHAOS_PATH_SIZE = 256 };
 
 #define CHAOS_STATE  "state" /* in our folder: what servers and the keeper have on disk */
-#define CHAOS_KEEPER CHAOS_STATE "/keeper" /* keeper_dir, or the data of etcd's members */
+#define CHAOS_KEEPER CHAOS_STATE "/keeper" /* keeper_dir */
+#define CHAOS_MEMBER CHAOS_STATE "/etcd-"  /* and a number: the data of a member of etcd */
 
 struct chaos_process {
     pid_t pid; /* 0: none */
@@ -28,8 +29,9 @@ struct chaos {
     bool durable; /* servers keep their state on disk */
     bool has_keys;
     char conf[CHAOS_PATH_SIZE], node_confs[NET_HOSTS_MAX][CHAOS_PATH_SIZE];
-    char worker_credential[CHAOS_PATH_SIZE]; /* "": none */
-    unsigned k, m, nodes, hosts;             /* `hosts` counts servers and clients */
+    char member_folders[NET_HOSTS_MAX][CHAOS_PATH_SIZE]; /* with keys: where etcd.yaml is */
+    char worker_credential[CHAOS_PATH_SIZE];             /* "": none */
+    unsigned k, m, nodes, hosts;                         /* `hosts` counts servers and clients */
     unsigned members; /* of etcd, on the hosts after those; 0: the lease is in a folder */
     unsigned vacate_after_ms, partitions;
     struct net net;

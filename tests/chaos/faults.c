@@ -75,8 +75,8 @@ static bool begin_kill(struct faults *f, struct fault *x, struct dice *d, uint32
 static bool begin_kill_keeper(struct faults *f, struct fault *x, struct dice *d, uint32_t *ms)
 {
     struct chaos *c = f->chaos;
-    bool may_lose_state = c->clean_us + ALLOWANCE_FRESH_US > test_now_us() && !c->has_keys &&
-                          chaos_are_up(c, all_members(c));
+    bool may_lose_state =
+        c->clean_us + ALLOWANCE_FRESH_US > test_now_us() && chaos_are_up(c, all_members(c));
     bool keeps = c->durable && roll(d, 3) > 0;
 
     if (!keepers_aim(&f->allowance, x, d, ms)) return false;

@@ -24,8 +24,9 @@ static void list_urls(const struct chaos *c, unsigned port, char out[MEMBERS_URL
     for (unsigned i = 0; i < MEMBERS_COUNT; i++) {
         net_address(c->hosts + i, address);
         if (port == PEER_PORT) (void)snprintf(name, sizeof(name), "m%u=", i);
-        size += (size_t)snprintf(out + size, MEMBERS_URLS_SIZE - size, "%s%shttp://%s:%u",
-                                 i > 0 ? "," : "", name, address, port);
+        size +=
+            (size_t)snprintf(out + size, MEMBERS_URLS_SIZE - size, "%s%s%s://%s:%u",
+                             i > 0 ? "," : "", name, c->has_keys ? "https" : "http", address, port);
     }
 }
 
@@ -43,11 +44,14 @@ static void start_member(struct chaos *c, unsigned member)
     net_address(c->hosts + member, address);
     (void)snprintf(script, sizeof(script),
                    "name=m%u client=http://%s:%u peer=http://%s:%u\n"
-                   "exec etcd --name $name --data-dir \"$0/" CHAOS_KEEPER "/$name\" --logger zap "
+                   "exec etcd --name $name --data-dir \"$0/" CHAOS_MEMBER "%u\" --logger zap "
                    "--listen-client-urls $client --advertise-client-urls $client "
                    "--listen-peer-urls $peer --initial-advertise-peer-urls $peer "
                    "--initial-cluster %s --pre-vote --auto-compaction-retention 1m",
-                   member, address, CLIENT_PORT, address, PEER_PORT, peers);
+                   member, address, CLIENT_PORT, address, PEER_PORT, member, peers);
+    if (c->has_keys)
+        (void)snprintf(script, sizeof(script), "cd %s; exec etcd --config-file \"$PWD/etcd.yaml\"",
+                       c->member_folders[member]);
     chaos_start(c, c->hosts + member, argv, NULL);
 }
 

@@ -9,7 +9,8 @@
 # must be one order of all.
 # With --store lmdb killed servers mostly come back with their state, also all at once.
 # With --lease etcd, three members of etcd hold the keeper's lease and state, and suffer faults too.
-# With --security keys, `sherd cluster init` sets the cluster up. --capture records all traffic.
+# With --security keys, `sherd cluster init` sets the cluster up, on etcd.
+# --capture records all traffic.
 # Builds what it needs in build/dev (with sanitizers and test hooks), or uses $SHERD_BUILD as it is.
 # Exit code 0; 1: something is wrong, the folder that is printed has all there is to know;
 # 77: not here (it needs root, network namespaces, iproute2 and nftables).

@@ -7,7 +7,8 @@
 
 #include "tests/chaos/cluster.h"
 
-/* Sets c->conf and c->node_confs. All clients of this process then act as the administrator. */
+/* Sets c->conf, c->node_confs and c->member_folders. All clients of this process then act as the
+ * administrator. */
 void setup_with_keys(struct chaos *c);
 
 /* Adds a writer to the running cluster, and sets c->worker_credential. */

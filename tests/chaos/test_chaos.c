@@ -5,7 +5,7 @@
  *   --seed N      everything that is drawn (1)    --store memory|lmdb     memory
  *   --tellers N   threads of each of the three clients that work in transactions (1)
  *   --security none|keys   with keys, `sherd cluster init` sets the cluster up (none)
- *   --lease folder|etcd    the back end of the keeper's lease, without keys (folder)
+ *   --lease folder|etcd    the back end of the keeper's lease (folder; with keys, etcd)
  *   --capture FILE         tcpdump writes all traffic between the hosts to FILE
  *
  * Then everything is mended, and within a minute the cluster must be healthy, every key readable,
@@ -133,6 +133,7 @@ static void parse(int argc, char **argv)
         if (strcmp(argv[i], "--help") == 0) usage(0);
         if (!parse_option(argv[i], i + 1 < argc ? argv[i + 1] : "")) usage(2);
     }
+    if (chaos.has_keys) chaos.members = MEMBERS_COUNT;
     if (chaos.nodes == 0) chaos.nodes = chaos.k + chaos.m;
     /* One shard on each node is checked at the end; and a node is lost again and again. */
     if (chaos.nodes != chaos.k + chaos.m || chaos.nodes < 3 || chaos.m < 1 || chaos.k < 1 ||

@@ -239,7 +239,7 @@ static void test_nothing_is_read_without_a_quorum(void **state)
     signal_member(1, SIGSTOP);
     signal_member(2, SIGSTOP);
     assert_int_not_equal(sherd_lease_look(lease, &view), 0);
-    assert_non_null(strstr(sherd_lease_error(lease), "etcd at 127.0.0.1:"));
+    assert_non_null(strstr(sherd_lease_error(lease), "etcd"));
 }
 
 /* ---- Credentials ---- */
