@@ -18,7 +18,7 @@ struct sherd_etcd_exchange {
     CURLM *multi;
     CURL *curl;
     struct curl_slist *headers;
-    bool is_repeatable, was_sent, has_ended;
+    bool is_https, is_repeatable, was_sent, has_ended;
     CURLcode code;
     char *body;
     size_t size, capacity;
@@ -181,6 +181,7 @@ struct sherd_etcd_exchange *sherd_etcd_exchange_new(struct sherd_etcd_http *http
     struct sherd_etcd_exchange *exchange = calloc(1, sizeof(*exchange));
 
     if (!exchange) return NULL;
+    exchange->is_https = post->member->is_https;
     exchange->is_repeatable = post->is_repeatable;
     exchange->curl = curl_easy_init();
     if (!exchange->curl || !set_request(exchange, post) || !set_headers(exchange, post->token) ||
@@ -208,6 +209,10 @@ static const char *failure_of(const struct sherd_etcd_exchange *exchange)
     if (exchange->code == CURLE_OK) return NULL;
     if (exchange->code == CURLE_ABORTED_BY_CALLBACK) return "the connection broke";
     if (exchange->code == CURLE_COULDNT_CONNECT) return "cannot connect";
+    /* Under TLS 1.3, a refused certificate shows only as a connection that ends at once. */
+    if (exchange->is_https &&
+        (exchange->code == CURLE_SEND_ERROR || exchange->code == CURLE_RECV_ERROR))
+        return "the connection broke; if that goes on, check that etcd accepts etcd_cert_path";
     return *exchange->failure != '\0' ? exchange->failure : curl_easy_strerror(exchange->code);
 }
 

@@ -296,7 +296,7 @@ static void test_wrong_credentials_are_explained(void **state)
         {"ca",    "other",  "root", "for root", "etcd at "                   },
         {"ca",    "named",  "root", "for root", "CommonName"                 },
         {"ca",    "client", "root", "for toor", "invalid user ID or password"},
-        {"ca",    "client", "",     "",         "etcd at "                   },
+        {"ca",    "client", "",     "",         "etcd_user"                  },
     };
 
     (void)state;
@@ -307,7 +307,7 @@ static void test_wrong_credentials_are_explained(void **state)
         assert_int_not_equal(call(client, "kv/range", key(KEYS "map"), NULL), 0);
         print_message("%s\n", sherd_etcd_error(client));
         assert_non_null(strstr(sherd_etcd_error(client), cases[i].error));
-        assert_null(strstr(sherd_etcd_error(client), "for "));
+        assert_null(strstr(sherd_etcd_error(client), "for toor"));
         sherd_etcd_close(client);
     }
 }

@@ -95,7 +95,9 @@ etcd_up() {
         etcd_peers=${etcd_peers:+$etcd_peers,}m$etcd_member=$(etcd_peer_url "$etcd_member")
     done
     for etcd_member in $etcd_members; do etcd_start "$etcd_member"; done
-    etcd_wait
+    etcd_all=$etcd_members
+    for etcd_members in $etcd_all; do etcd_wait; done # each of them, and not just a quorum
+    etcd_members=$etcd_all
 }
 
 etcd_port=${etcd_port:-$(random_port)}
