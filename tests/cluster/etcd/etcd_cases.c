@@ -209,10 +209,10 @@ static void test_only_a_repeatable_request_leaves_a_paused_member(void **state)
     struct sherd_etcd_request request = {"kv/put", put("in doubt", ""), false, 0};
 
     (void)state;
-    rig_take(lease, 1);
+    write_in_the_end(5);
     signal_member(0, SIGSTOP);
     assert_int_equal(sherd_etcd_call(etcd, request, NULL), -ETIMEDOUT);
-    write_in_the_end(1);
+    write_in_the_end(6);
     assert_int_equal(number_under("in doubt", "count"), 0);
     signal_member(0, SIGCONT);
 }
