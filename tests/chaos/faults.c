@@ -80,7 +80,7 @@ static bool begin_kill_keeper(struct faults *f, struct fault *x, struct dice *d,
     bool keeps = c->durable && roll(d, 3) > 0;
 
     if (!keepers_aim(&f->allowance, x, d, ms)) return false;
-    if (may_lose_state && f->keeper_loss_chances++ % 2 == 1) {
+    if (may_lose_state && (c->seed + f->keeper_loss_chances++) % 2 == 1) {
         chaos_say(c, "the keeper's state is lost");
         chaos_wipe_keeper(c, (unsigned)__builtin_ctz(x->a));
         x->deposed_us = 0;
