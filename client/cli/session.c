@@ -1,6 +1,7 @@
 #include "client/cli/session.h"
 
 #include <errno.h>
+#include <sherd/async.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -196,8 +197,12 @@ int cli_session_fail(const struct cli *cli, const struct cli_session *s, const s
     char shown[CLI_SHOWN_SIZE], text[CLI_LINE_SIZE];
     bool is_silence =
         outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT || outcome == SHERD_NO_CLUSTER;
-    enum cause cause =
-        is_silence && s->place.has_conf ? cause_of_silence(cli, &s->place) : CAUSE_UNKNOWN;
+    struct sherd_ns_rules rules;
+    /* That the nodes answer says nothing about etcd. */
+    bool is_raft = sherd_ns_rules(s->client, op->ns, &rules) && rules.engine == SHERD_NS_RAFT;
+    enum cause cause = is_silence && !is_raft && s->place.has_conf
+                           ? cause_of_silence(cli, &s->place)
+                           : CAUSE_UNKNOWN;
     bool is_keeper = cause == CAUSE_KEEPER;
 
     if (cause == CAUSE_UNKNOWN) return cli_fail_outcome(cli, op->key, outcome);
