@@ -39,10 +39,11 @@ static void print_side(FILE *out, const struct cli_etcd_plan *plan, unsigned mem
 
 static void print_member(FILE *out, const struct cli_etcd_plan *plan, unsigned member)
 {
-    (void)fprintf(out,
-                  "# Run 'etcd --config-file etcd-%u.yaml' in the folder of this file.\n"
-                  "name: etcd-%u\ndata-dir: \"%s/etcd-%u%s\"\n",
-                  member, member, plan->data_dir, member, plan->data_suffix);
+    (void)fprintf(
+        out,
+        "# Give this file to 'etcd --config-file', with its folder as the working folder.\n"
+        "name: etcd-%u\ndata-dir: \"%s/etcd-%u%s\"\n",
+        member, plan->data_dir, member, plan->data_suffix);
     print_side(out, plan, member, CLIENT);
     print_side(out, plan, member, PEER);
     (void)fputs("initial-cluster: \"", out);
@@ -61,19 +62,20 @@ static void print_member(FILE *out, const struct cli_etcd_plan *plan, unsigned m
                   plan->cluster);
 }
 
-int cli_etcd_plan_write_member(const struct cli_etcd_plan *plan, unsigned member, const char *dir)
+int cli_etcd_plan_write_member(const struct cli_etcd_plan *plan, unsigned member, const char *dir,
+                               const char *name)
 {
-    char name[16], path[PATH_MAX];
+    char own[16], path[PATH_MAX];
     struct cli_text_file file;
     int rc = cli_text_file_begin(&file);
 
     if (rc != 0) return rc;
-    (void)snprintf(name, sizeof(name), "etcd-%u", member);
+    (void)snprintf(own, sizeof(own), "etcd-%u", member);
     (void)snprintf(path, sizeof(path), "%s/%s.yaml", dir, name);
     print_member(file.out, plan, member);
     rc = cli_text_file_end(&file, path);
     if (rc != 0 || plan->authority == NULL) return rc;
-    return cli_authority_issue(plan->authority, dir, name, plan->members[member].host);
+    return cli_authority_issue(plan->authority, dir, own, plan->members[member].host);
 }
 
 int cli_etcd_plan_write_client(const struct cli_etcd_plan *plan, const char *dir, bool has_ca_key)
@@ -98,23 +100,28 @@ void cli_etcd_plan_print_settings(const struct cli_etcd_plan *plan, FILE *out)
                     out);
 }
 
-/* Returns the end of the URL at `url`, or NULL if it is none. */
-static const char *skip_url(const char *url)
+/* Reads the URL at *at in a list from sherd_conf_parse_urls(), and moves *at to the next one, or
+ * sets it to NULL after the last. Returns whether the URL has TLS. */
+static bool read_url(const char **at, struct cli_etcd_member *out)
 {
-    static const char allowed[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:[]";
-    char endpoint[SHERD_ENDPOINT_BYTES_MAX], host[CLI_HOST_SIZE];
-    bool is_plain = strncasecmp(url, "http://", strlen("http://")) == 0;
+    char endpoint[2 * SHERD_ENDPOINT_BYTES_MAX];
+    const char *url = *at, *rest = strchr(url, ':');
+    int size = (int)strcspn(rest, ",");
 
-    if (!is_plain && strncasecmp(url, "https://", strlen("https://")) != 0) return NULL;
-    url = strchr(url, ':') + strlen("://");
+    (void)snprintf(endpoint, sizeof(endpoint), "tcp%.*s", size, rest);
+    cli_probe_host(endpoint, out->host);
+    out->port = cli_probe_port(endpoint);
+    *at = rest[size] == ',' ? rest + size + 1 : NULL;
+    return rest[-1] == 's';
+}
 
-    int size = (int)strspn(url, allowed);
-    if (snprintf(endpoint, sizeof(endpoint), "tcp://%.*s", size, url) >= (int)sizeof(endpoint) ||
-        !sherd_conf_is_endpoint(endpoint) ||
-        (is_plain && !cli_etcd_is_loopback(cli_probe_host(endpoint, host))))
-        return NULL;
-    return url + size + (url[size] == '/');
+bool cli_etcd_plan_parse(struct cli_etcd_plan *plan, const char *urls)
+{
+    bool has_tls = true;
+
+    for (plan->count = 0; urls != NULL && has_tls && plan->count < CLI_MEMBERS_MAX; plan->count++)
+        has_tls = read_url(&urls, &plan->members[plan->count]);
+    return urls == NULL && has_tls;
 }
 
 bool cli_etcd_is_loopback(const char *host)
@@ -123,15 +130,14 @@ bool cli_etcd_is_loopback(const char *host)
            (strncmp(host, "127.", strlen("127.")) == 0 && listen_address(host) == host);
 }
 
-int cli_etcd_check_urls(const struct cli *cli, const char *urls)
+int cli_etcd_read_urls(const struct cli *cli, const char *text, char out[CLI_PATH_SIZE])
 {
-    const char *at = strlen(urls) < CLI_PATH_SIZE ? urls : NULL;
+    bool is_good = sherd_conf_parse_urls(text, out) == 0 && out[0] != '\0';
+    struct cli_etcd_member member;
 
-    while (at != NULL && (at = skip_url(at + strspn(at, " "))) != NULL) {
-        at += strspn(at, " ");
-        if (*at == '\0') return 0;
-        if (*at++ != ',') break;
-    }
+    for (const char *at = out; is_good && at != NULL;)
+        is_good = read_url(&at, &member) || cli_etcd_is_loopback(member.host);
+    if (is_good) return 0;
     return cli_fail(
         cli, CLI_USAGE,
         "--etcd-urls must be a list such as https://db1:2379,https://db2:2379, of fewer "

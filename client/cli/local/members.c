@@ -11,6 +11,7 @@
 
 enum { KILL_MS = 5000 };
 
+static const char *const member_names[CLI_MEMBERS_MAX] = {"etcd-0", "etcd-1", "etcd-2"};
 static const char settings_name[] = "etcd.conf";
 static const char *const shared_names[] = {settings_name, "etcd-ca.pem", "etcd-client.pem",
                                            "etcd-client.key"};
@@ -93,18 +94,16 @@ bool cli_members_stop(const char *dir)
 
 int cli_members_kill(const struct cli *cli, const char *dir, const char *name)
 {
-    char known[16];
     unsigned member = 0;
 
-    for (; member < CLI_MEMBERS_MAX; member++) {
-        (void)snprintf(known, sizeof(known), "etcd-%u", member);
-        if (strcasecmp(name, known) == 0) break;
-    }
+    while (member < CLI_MEMBERS_MAX && strcasecmp(name, member_names[member]) != 0)
+        member++;
     if (member == CLI_MEMBERS_MAX || !cli_members_exist(dir))
         return cli_fail(cli, CLI_USAGE,
                         "unknown member: 'sherd cluster up --etcd' starts etcd-0 to etcd-%d",
                         CLI_MEMBERS_MAX - 1);
 
+    const char *known = member_names[member];
     pid_t pid = cli_probe_pid(dir, CLI_MEMBER_PROCESS + member);
     if (pid == 0)
         return cli_fail(cli, CLI_ENVIRONMENT, "%s is not running: 'sherd cluster start' starts it",
@@ -153,7 +152,7 @@ static int write_members(const char *dir, const struct sherd_conf *conf, unsigne
     for (unsigned i = 0; i < plan.count; i++)
         plan.members[i] = (struct cli_etcd_member){"127.0.0.1", first_port + i * CLI_MEMBER_PORTS};
     for (unsigned i = 0; i < plan.count && rc == 0; i++)
-        rc = cli_etcd_plan_write_member(&plan, i, dir);
+        rc = cli_etcd_plan_write_member(&plan, i, dir, member_names[i]);
     if (rc == 0) rc = cli_etcd_plan_write_client(&plan, dir, false);
     if (rc == 0) rc = write_settings(dir, &plan, NULL);
     cli_authority_free(authority);
@@ -191,10 +190,10 @@ static int make_members(const struct cli *cli, const struct cli_place *place,
     return code;
 }
 
-static int use_urls(const struct cli *cli, const char *dir, const char *urls)
+static int use_urls(const struct cli *cli, const char *dir, const char *text)
 {
-    char path[CLI_PATH_SIZE], line[CLI_PATH_SIZE + 16];
-    int code = cli_etcd_check_urls(cli, urls), rc;
+    char urls[CLI_PATH_SIZE], path[CLI_PATH_SIZE], line[CLI_PATH_SIZE + 16];
+    int code = cli_etcd_read_urls(cli, text, urls), rc;
 
     if (code != 0) return code;
     (void)snprintf(line, sizeof(line), "etcd = \"%s\"", urls);
@@ -250,8 +249,8 @@ json_t *cli_members_describe(const char *dir)
         bool has_url = cli_text_file_find_line(path, "advertise-client-urls: \"", url);
         url[has_url ? strcspn(url, "\"") : 0] = '\0';
         json_array_append_new(members,
-                              json_pack("{s:o, s:o, s:o, s:s}", "name", json_sprintf("etcd-%u", i),
-                                        "pid", pid == 0 ? json_null() : json_integer(pid), "url",
+                              json_pack("{s:s, s:o, s:o, s:s}", "name", member_names[i], "pid",
+                                        pid == 0 ? json_null() : json_integer(pid), "url",
                                         cli_json_text(url), "state", cli_local_state_of(pid)));
     }
     return members;

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/cli/access/keyfile.h"
 #include "client/cli/access/keyset.h"
 #include "client/cli/local/local.h"
+#include "client/cli/local/text_file.h"
 
 /* The folders are numbered: first these two, and then that of each node. */
 enum { ADMIN, GATEWAY, FIRST_NODE };
@@ -19,6 +19,7 @@ enum { ADMIN, GATEWAY, FIRST_NODE };
 struct bundle {
     const struct cli_options *options;
     const struct sherd_conf *conf;
+    struct cli_backend backend;
     struct cli_keyset *keys;
 };
 
@@ -69,12 +70,23 @@ static void print_cluster(FILE *out, const struct sherd_conf *conf)
     }
 }
 
-static void print_server(FILE *out, const struct cli_options *o, size_t node)
+static void print_backend(FILE *out, const struct bundle *b)
 {
+    if (b->backend.kind == CLI_BACKEND_FOLDER)
+        (void)fprintf(out, "keeper_dir = \"%s/keeper\"\n", cli_bundle_state_dir(b->options));
+    else if (b->backend.kind == CLI_BACKEND_EXISTING)
+        (void)fprintf(out, "etcd = \"%s\"\n", b->backend.urls);
+    else
+        cli_etcd_plan_print_settings(&b->backend.plan, out);
+}
+
+static void print_server(FILE *out, const struct bundle *b, size_t node)
+{
+    const struct cli_options *o = b->options;
     const char *state_dir = cli_bundle_state_dir(o);
 
     (void)fprintf(out, "self = %zu\nstate_dir = \"%s/node-%zu\"\n", node, state_dir, node);
-    if (node == 0) (void)fprintf(out, "keeper_dir = \"%s/keeper\"\n", state_dir);
+    print_backend(out, b);
     if (o->given & CLI_TAKES(STORE)) (void)fprintf(out, "store = \"%s\"\n", o->store);
     if (o->given & CLI_TAKES(MAX_MEMORY))
         (void)fprintf(out, "max_memory = \"%llu\"\n", (unsigned long long)o->max_memory_bytes);
@@ -86,7 +98,7 @@ static void print_own(FILE *out, const struct bundle *b, size_t folder)
 {
     (void)fprintf(out, "include(\"cluster.conf\")\ncredential = \"%s\"\n", key_name_of(folder));
     if (folder >= FIRST_NODE)
-        print_server(out, b->options, folder - FIRST_NODE);
+        print_server(out, b, folder - FIRST_NODE);
     else
         (void)fprintf(out,
                       "# Whoever knows this can make tokens for any user. Keep this file secret.\n"
@@ -99,21 +111,15 @@ static void print_own(FILE *out, const struct bundle *b, size_t folder)
 /* Writes the sherd.conf of *folder, or for NULL a cluster.conf. */
 static int write_conf(const struct bundle *b, const size_t *folder, const char *path)
 {
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    int rc;
+    struct cli_text_file file;
+    int rc = cli_text_file_begin(&file);
 
-    if (out == NULL) return -ENOMEM;
+    if (rc != 0) return rc;
     if (folder != NULL)
-        print_own(out, b, *folder);
+        print_own(file.out, b, *folder);
     else
-        print_cluster(out, b->conf);
-    rc = ferror(out) ? -ENOMEM : 0;
-    if (fclose(out) != 0) rc = -ENOMEM;
-    if (rc == 0) rc = cli_private_file_write(path, (struct sherd_bytes){text, size});
-    free(text);
-    return rc;
+        print_cluster(file.out, b->conf);
+    return cli_text_file_end(&file, path);
 }
 
 static int write_key(const struct bundle *b, size_t folder)
@@ -132,22 +138,55 @@ static int write_folder(const struct bundle *b, size_t folder)
     int rc = mkdir(path_of(b, folder, "", path), 0700) == 0 ? write_key(b, folder) : -errno;
 
     if (folder >= FIRST_NODE && b->options->from != NULL) return rc;
+    if (rc == 0 && folder != GATEWAY)
+        rc = cli_etcd_plan_write_client(&b->backend.plan, path_of(b, folder, "", path),
+                                        folder == ADMIN);
     if (rc == 0) rc = write_conf(b, NULL, path_of(b, folder, "cluster.conf", path));
     return rc != 0 ? rc : write_conf(b, &folder, path_of(b, folder, "sherd.conf", path));
+}
+
+static const char *member_path_of(const struct bundle *b, unsigned member, char out[PATH_MAX])
+{
+    char name[CLI_FOLDER_NAME_SIZE];
+
+    (void)snprintf(out, PATH_MAX, "%s/%s", b->options->out,
+                   cli_backend_folder(&b->backend, member, name));
+    return out;
+}
+
+static int write_member(const struct bundle *b, unsigned member)
+{
+    const struct cli_etcd_plan *plan = &b->backend.plan;
+    char dir[PATH_MAX];
+    int rc = 0;
+
+    member_path_of(b, member, dir);
+    if (b->backend.kind == CLI_BACKEND_APART)
+        rc = mkdir(dir, 0700) == 0 ? cli_authority_write(plan->authority, dir, false) : -errno;
+    return rc != 0 ? rc : cli_etcd_plan_write_member(plan, member, dir, "etcd");
 }
 
 static int write_all(struct bundle *b)
 {
     size_t count = FIRST_NODE + b->conf->node_count;
+    unsigned members = b->backend.plan.count;
+    struct cli_authority *authority = NULL;
     char path[PATH_MAX];
     int rc = cli_keyset_new(b->conf, &b->keys);
 
+    if (rc == 0 && members > 0) rc = cli_authority_new(&authority);
+    b->backend.plan.authority = authority;
     for (size_t i = 0; i < count && rc == 0; i++)
         rc = write_folder(b, i);
+    for (unsigned i = 0; i < members && rc == 0; i++)
+        rc = write_member(b, i);
     if (rc == 0) rc = write_conf(b, NULL, public_path_of(b, path));
+    cli_authority_free(authority);
     cli_keyset_free(b->keys);
     for (size_t i = 0; i < count && rc != 0; i++)
         cli_local_remove(path_of(b, i, "", path));
+    for (unsigned i = 0; i < members && rc != 0; i++)
+        cli_local_remove(member_path_of(b, i, path));
     return rc;
 }
 
@@ -178,9 +217,10 @@ static int fill(struct bundle *b)
     return rc;
 }
 
-int cli_bundle_write(const struct cli *cli, const struct sherd_conf *conf)
+int cli_bundle_write(const struct cli *cli, const struct sherd_conf *conf,
+                     const struct cli_backend *backend)
 {
-    struct bundle bundle = {.options = &cli->options, .conf = conf};
+    struct bundle bundle = {.options = &cli->options, .conf = conf, .backend = *backend};
     sigset_t all, before;
     int rc;
 

@@ -10,8 +10,8 @@
 #include "client/cli/probe.h"
 
 /* Sets the nodes and the keeper of *conf, which the caller ends with sherd_conf_fini() in any case.
- * The keeper is on the first host. If hosts repeat and no zone is given, each host becomes a zone,
- * because its nodes fail together. Returns 0, or an exit code. */
+ * The keeper begins on the first host. If hosts repeat and no zone is given, each host becomes a
+ * zone, because its nodes fail together. Returns 0, or an exit code. */
 int cli_hosts_parse(const struct cli *cli, const char *list, struct sherd_conf *conf);
 
 /* Whether two nodes are on one host. */
