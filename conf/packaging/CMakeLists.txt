@@ -25,15 +25,23 @@ function(sherd_package component package section description)
     DESTINATION share/doc/${package} COMPONENT ${component})
 endfunction()
 
-# sherd_service(COMPONENT USER): adds the unit, its user, its environment file and the scripts.
+function(sherd_unit component name)
+  file(READ ${systemd}/common.conf common_settings)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${systemd}/common.conf)
+  configure_file(${systemd}/${name}.service.in ${name}.service @ONLY)
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${name}.service
+    DESTINATION /lib/systemd/system COMPONENT ${component})
+endfunction()
+
+# sherd_service(COMPONENT USER [UNIT...]): adds the unit, its user, its environment file and the
+# scripts, and any other units.
 function(sherd_service component user)
   set(package sherd-${component})
   set(out ${CMAKE_CURRENT_BINARY_DIR}/${component})
-  file(READ ${systemd}/common.conf common_settings)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${systemd}/common.conf)
-  configure_file(${systemd}/${package}.service.in ${package}.service @ONLY)
-  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${package}.service
-    DESTINATION /lib/systemd/system COMPONENT ${component})
+  foreach(unit ${package} ${ARGN})
+    sherd_unit(${component} ${unit})
+    string(APPEND units " ${unit}.service")
+  endforeach()
   install(FILES ${systemd}/${package}.sysusers
     DESTINATION lib/sysusers.d RENAME ${package}.conf COMPONENT ${component})
   install(FILES ${systemd}/${package}.default
@@ -55,7 +63,7 @@ erasure code, so that the value survives the loss of several servers.")
 
 sherd_package(server sherd-server database "erasure-coded storage cluster and cache - server
 ${about}\n
-This package has the server and its systemd unit.")
+This package has the server, and systemd units for it and for an etcd member.")
 sherd_package(gateway sherd-gateway database "erasure-coded storage cluster and cache - gateway
 ${about}\n
 This package has the gateway for Redis, memcached and HTTP clients, and its
@@ -72,7 +80,7 @@ sherd_package(development libsherd-dev libdevel
 ${about}\n
 This package has the headers, the static library, and the files for pkg-config
 and CMake.")
-sherd_service(server sherd)
+sherd_service(server sherd sherd-etcd)
 sherd_service(gateway sherd-gateway)
 
 # dpkg-shlibdeps adds the libraries of other projects to these dependencies.
@@ -81,6 +89,7 @@ set(sysusers "systemd | systemd-standalone-sysusers | systemd-sysusers")
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${PROJECT_BINARY_DIR}/client)
 set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS ${sysusers})
+set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS "etcd-server (>= 3.4)") # for sherd-etcd.service
 set(CPACK_DEBIAN_SERVER_PACKAGE_SUGGESTS sherd)
 set(CPACK_DEBIAN_GATEWAY_PACKAGE_DEPENDS "${library}, ${sysusers}")
 set(CPACK_DEBIAN_GATEWAY_PACKAGE_RECOMMENDS ca-certificates) # to fetch the keys of tokens

@@ -42,7 +42,7 @@ ls /usr/lib/*-linux-*/libsherd.so.0 /usr/share/man/man1/sherd.1.gz \
 if readelf -d /usr/bin/sherd* | grep -E 'RPATH|RUNPATH'; then fail "a program has a path"; fi
 
 echo "== units without a configuration, and with a wrong one"
-for unit in sherd-server sherd-gateway; do
+for unit in sherd-server sherd-etcd sherd-gateway; do
     systemd-analyze verify --man=no $unit.service
     systemd-analyze security --offline=yes --threshold=20 $unit.service >exposure
     tail -n 1 exposure
@@ -57,7 +57,7 @@ has sherd-server SubState failed || fail "a wrong configuration is tried again"
 [ ! -e /run/sherd-server.once ] || fail "--init outlives a failed start"
 
 echo "== a cluster"
-sherd cluster init --code 4+2 --max-memory 256MiB --out prod \
+sherd cluster init --code 4+2 --etcd --max-memory 256MiB --out prod \
     --hosts "$(seq -s , -f 127.0.0.1:%g 7500 7505)" >/dev/null
 install -g sherd -m 640 prod/node-0/* /etc/sherd/server/
 echo ONCE=--init >/run/sherd-server.once
@@ -66,14 +66,17 @@ systemctl enable --now sherd-server || fail "node 0 does not start"
 # Copies of the unit stand in for five more hosts.
 for node in 1 2 3 4 5; do
     install -D -g sherd -m 640 -t /etc/sherd/node$node prod/node-$node/*
-    sed "s|/etc/sherd/server|/etc/sherd/node$node|; s/9898/990$node/" \
-        /lib/systemd/system/sherd-server.service >/run/systemd/system/sherd-node$node.service
+    own="s|/etc/sherd/server|/etc/sherd/node$node|; s/9898/990$node/; s/sherd-etcd/&$node/"
+    sed "$own" /lib/systemd/system/sherd-server.service >/run/systemd/system/sherd-node$node.service
+    sed "$own" /lib/systemd/system/sherd-etcd.service >/run/systemd/system/sherd-etcd$node.service
 done
 systemctl daemon-reload
 # shellcheck disable=SC2086 # a list
 systemctl start $others || fail "a node does not start"
 export SHERD_CONF=/test/prod/admin/sherd.conf
 sherd status --wait 1min >/dev/null || fail "the cluster is not healthy"
+has sherd-etcd ActiveState active || fail "the server has not started its etcd member"
+systemctl reload sherd-server
 curl -fsS 127.0.0.1:9898/metrics | grep '^sherd_' >/dev/null || fail "the server has no metrics"
 pid=$(property sherd-server MainPID)
 has sherd-server LimitNOFILE 524288 || fail "the server has few descriptors"
@@ -124,7 +127,7 @@ grep -q ^SHERD_HTTP /etc/default/sherd-gateway || fail "a changed setting was lo
 echo "== removal and purge keep the data and the keys"
 # shellcheck disable=SC2086 # lists
 {
-    systemctl stop $others
+    systemctl stop $others sherd-etcd1 sherd-etcd2
     dpkg --remove $packages >/dev/null
     [ ! -e "/proc/$pid" ] || fail "the server still runs"
     [ ! -e "/proc/$gateway_pid" ] || fail "the gateway still runs"

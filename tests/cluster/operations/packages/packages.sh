@@ -51,7 +51,7 @@ apt_get install $(cd "$root" && printf '/%s\n' test/*.deb)
 for program in sherd sherd-bench sherd-gateway sherd-server; do
     chroot "$root" $program --help >/dev/null
 done
-apt_get install curl gcc pkgconf redis-tools
+apt_get install curl etcd-server gcc pkgconf redis-tools
 
 echo "== boot"
 # Without SYS_ADMIN, systemd would leave out the parts of the sandbox that need mounts. Podman's
