@@ -1,4 +1,4 @@
-# The image of sherd: server, gateway and command line. docs/containers.md explains it.
+# The image of sherd: server, gateway, command line and etcd. docs/containers.md explains it.
 #
 #   docker build -f docker/Dockerfile -t localhost/sherd .
 
@@ -41,7 +41,7 @@ LABEL org.opencontainers.image.title="sherd" \
 COPY --from=build /packages /usr/local/share/sherd/packages
 RUN apt-get -qq update \
     && DEBIAN_FRONTEND=noninteractive xargs -a /usr/local/share/sherd/packages \
-        apt-get -qq -y --no-install-recommends install ca-certificates >/dev/null \
+        apt-get -qq -y --no-install-recommends install ca-certificates etcd-server >/dev/null \
     && apt-get clean && rm -rf /var/lib/apt/lists/*
 # A new volume takes its owner from the folder on which it is mounted. The folders below /setup are
 # those of the service `setup` in compose.yaml.
@@ -49,14 +49,15 @@ RUN groupadd --gid 10001 sherd \
     && useradd --uid 10001 --gid sherd --home-dir /var/lib/sherd --shell /usr/sbin/nologin sherd \
     && install -d -o sherd -g sherd -m 700 /etc/sherd /var/lib/sherd \
         /setup/keys/admin /setup/keys/gateway \
+        $(seq -f /setup/keys/etcd-%g 0 2) $(seq -f /setup/data/etcd-%g 0 2) \
         $(seq -f /setup/keys/node-%g 0 5) $(seq -f /setup/data/node-%g 0 5)
 COPY --from=build /out /usr/local
 COPY docker/scripts /usr/local/libexec/sherd
 
 USER 10001:10001
 WORKDIR /var/lib/sherd
-# Nodes, keeper, metrics of a server, metrics of a gateway.
-EXPOSE 7500 7599 9898 9899
+# Nodes, keeper, etcd's clients and peers, metrics of a server, metrics of a gateway.
+EXPOSE 7500 7599 7600 7601 9898 9899
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s \
     CMD ["/usr/local/libexec/sherd/health.sh", "live"]
 ENTRYPOINT ["/usr/local/libexec/sherd/entrypoint.sh"]

@@ -1,4 +1,4 @@
-# Six servers at 4+2 and a gateway, on one machine. docs/containers.md explains this file.
+# Six servers at 4+2, three etcd members and a gateway, on one machine. docs/containers.md explains this file.
 #
 #   docker compose up -d --wait                            builds the image, and starts the cluster
 #   docker compose run --rm sherd status                   runs the command line as administrator
@@ -49,6 +49,13 @@ x-node: &node
     NODE_MEMORY_MIB: ${NODE_MEMORY_MIB:-1024} # node.sh gives the server three quarters of it.
   mem_limit: ${NODE_MEMORY_MIB:-1024}m
 
+x-etcd: &etcd
+  <<: *daemon
+  entrypoint: [env, -C, /etc/sherd, etcd, --config-file, etcd.yaml]
+  command: []
+  mem_limit: ${ETCD_MEMORY_MIB:-1024}m
+  healthcheck: {disable: true} # The servers become ready only through etcd.
+
 services:
   # Makes the keys at the first start, and exits. Only this container sees more than one key.
   setup:
@@ -69,14 +76,31 @@ services:
       - node-3-key:/setup/keys/node-3
       - node-4-key:/setup/keys/node-4
       - node-5-key:/setup/keys/node-5
+      - etcd-0-key:/setup/keys/etcd-0
+      - etcd-1-key:/setup/keys/etcd-1
+      - etcd-2-key:/setup/keys/etcd-2
       - node-0-data:/setup/data/node-0
       - node-1-data:/setup/data/node-1
       - node-2-data:/setup/data/node-2
       - node-3-data:/setup/data/node-3
       - node-4-data:/setup/data/node-4
       - node-5-data:/setup/data/node-5
+      - etcd-0-data:/setup/data/etcd-0
+      - etcd-1-data:/setup/data/etcd-1
+      - etcd-2-data:/setup/data/etcd-2
 
-  node-0: # It also runs the keeper.
+  # etcd holds the keeper's lease and state, so that any server can be the keeper.
+  etcd-0:
+    <<: *etcd
+    volumes: ["etcd-0-key:/etc/sherd:ro", "etcd-0-data:/var/lib/sherd"]
+  etcd-1:
+    <<: *etcd
+    volumes: ["etcd-1-key:/etc/sherd:ro", "etcd-1-data:/var/lib/sherd"]
+  etcd-2:
+    <<: *etcd
+    volumes: ["etcd-2-key:/etc/sherd:ro", "etcd-2-data:/var/lib/sherd"]
+
+  node-0:
     <<: *node
     volumes: ["node-0-key:/etc/sherd:ro", "node-0-data:/var/lib/sherd"]
   node-1:
@@ -172,11 +196,17 @@ volumes:
   node-3-key:
   node-4-key:
   node-5-key:
+  etcd-0-key:
+  etcd-1-key:
+  etcd-2-key:
   node-0-data:
   node-1-data:
   node-2-data:
   node-3-data:
   node-4-data:
   node-5-data:
+  etcd-0-data:
+  etcd-1-data:
+  etcd-2-data:
   prometheus-data:
   grafana-data:

@@ -91,7 +91,7 @@ test_confinement() {
             grep "^CapBnd:.0*$" /proc/1/status
             grep "^NoNewPrivs:.1" /proc/1/status
             grep "^[^ ]* / [^ ]* ro," /proc/mounts
-            [ "$(find /etc/sherd /setup /var/lib/sherd -name "*.key" | wc -l)" = 1 ]'
+            [ "$(find /etc/sherd /setup /var/lib/sherd -name "*.key" ! -name "etcd-client.key" | wc -l)" = 1 ]'
         must test "$(inspect "$name" '{{.HostConfig.Memory}}')" -gt 0
     done
     must podman exec sherd-node-1-1 grep -z '^SHERD_MAX_MEMORY=768MiB$' /proc/1/environ
@@ -114,11 +114,15 @@ test_image_alone() {
     must podman rm --force alone
 }
 
+# Node 0 is the first keeper. Only a keeper can create a namespace.
+has_keeper() { sherd ns create "$1"; sherd ns list | grep -w "$1"; }
+
 test_killed_server() {
-    must podman kill sherd-node-3-1
+    must podman kill sherd-node-0-1 sherd-etcd-0-1
     read_values
     write_values 41 50
-    must compose start node-3
+    eventually has_keeper taken-over
+    must compose start node-0 etcd-0
     wait_until_healthy
 }
 
@@ -155,7 +159,16 @@ test_lost_volumes() {
         eventually remove $name
         must compose run --rm --no-deps --entrypoint mkdir $name /var/lib/sherd/$name
     done
-    must compose up -d --no-deps node-3
+    must compose up -d
+    wait_until_healthy
+    read_values
+}
+
+test_lost_etcd() {
+    must compose down
+    must podman volume rm sherd_etcd-0-data sherd_etcd-1-data sherd_etcd-2-data
+    must compose up -d
+    eventually remove node-0
     must compose run --detach --name once --use-aliases node-0 --keeper-lost
     must is_healthy_soon
     must podman rm --force once
@@ -192,7 +205,7 @@ if [ "${1-}" = --inside ]; then
     trap 'exit 1' INT TERM
     engine_start "$work/podman.sock"
     for step in first_start confinement image_alone killed_server new_addresses down_and_up \
-        lost_volumes new_keys removal; do
+        lost_volumes lost_etcd new_keys removal; do
         echo "$(date +%T) $step"
         "test_$step"
     done
