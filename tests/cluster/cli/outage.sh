@@ -3,7 +3,7 @@
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
 
-cluster_up --nodes 6 --code 4+2 --store lmdb
+cluster_up --one-keeper --nodes 6 --code 4+2 --store lmdb
 expect 0 sherd status --wait 60
 
 echo '== a namespace in memory has a line of its own'

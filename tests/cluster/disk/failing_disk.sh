@@ -3,7 +3,7 @@
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
 
-cluster_up --nodes 6 --code 4+2 --store lmdb
+cluster_up --one-keeper --nodes 6 --code 4+2 --store lmdb
 node kill 3
 expect 0 env SHERD_SERVER="$(faulty "$SHERD_SERVER")" "$sherd" cluster start 3 --dir "$cluster"
 expect 0 sherd set key precious --timeout 30000

@@ -3,7 +3,7 @@
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
 
-cluster_up --nodes 6 --code 4+2 --store lmdb
+cluster_up --one-keeper --nodes 6 --code 4+2 --store lmdb
 for hung in 3 4; do
     node kill $hung
     expect 0 env SHERD_SERVER="$(faulty "$SHERD_SERVER")" "$sherd" cluster start $hung --dir "$cluster"

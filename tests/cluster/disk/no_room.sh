@@ -24,7 +24,7 @@ give_disk() { # NODE SIZE; it does not run, and keeps what it has
     expect 0 cp -a "$work/kept-$1/." "$state"
 }
 
-cluster_up --nodes 6 --code 4+2 --store lmdb
+cluster_up --one-keeper --nodes 6 --code 4+2 --store lmdb
 node kill 3
 give_disk 3 32m
 node start 3

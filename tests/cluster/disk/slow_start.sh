@@ -20,7 +20,7 @@ end_fault() {
     expect 0 sherd status --wait 60
 }
 
-cluster_up --nodes 3 --code 1+2 --store lmdb
+cluster_up --one-keeper --nodes 3 --code 1+2 --store lmdb
 keeper_waits 5000
 head -c 5000 /dev/urandom >"$work/value"
 for i in $(seq 100); do expect 0 sherd set "key$i" --file "$work/value" --timeout 30000; done

@@ -4,10 +4,12 @@
 #
 #   cluster_up [OPTION...]   starts one and sets SHERD_CONF, so that `sherd` means it; $cluster is its
 #                            folder. One at a time: the one before is stopped. It keeps its data in
-#                            memory, unless an OPTION is `--store disk`.
+#                            memory, unless an OPTION is `--store disk`. If the first is `--one-keeper`, only
+#                            node 0 can be the keeper, for tests of what happens while there is none.
 #   stop_servers [--purge]   `cluster down`, also done at the end; fails unless each that ran ends in order
 #   expect CODE COMMAND...   runs it, output to $out and $err; fails unless it exits with CODE
 #   until_it_prints TEXT COMMAND...  `expect 0`, again and again for a minute, until it prints TEXT
+#   until_it_works COMMAND...  runs it again and again for a minute, until it succeeds
 #   says TEXT                fails unless the last command's error is one line with TEXT in it
 #   prints TEXT              fails unless the last command's output has TEXT in it
 #   status_says PATTERN [OPTION...]  fails unless `sherd status` has such a line within a minute
@@ -15,7 +17,8 @@
 #   node VERB N              kill, start or wipe; fails unless that succeeds
 #   restart_with_memory N SIZE  kills it, and starts it with this max_memory
 #   replace_node N           wipes it, starts it, and waits until it is rebuilt
-#   keeper_waits MS          restarts node 0, whose keeper then vacates a node after so long
+#   keeper_node              prints the number of the node that is the keeper, once there is one
+#   keeper_waits MS          with --one-keeper: restarts node 0, which then vacates a node after so long
 #   accept_loss_until PATTERN  ... is in `sherd status --json`; what that printed is in $work/accepted
 #   faulty PROGRAM           prints the path of one whose disk does as $work/fault says (io_fault.h)
 #   fill_cache NS FOLDER     imports more than fits, and fails if any write is refused
@@ -122,13 +125,29 @@ random_port() {
     echo $((SHERD_TEST_PORTS + $(wc -l <"$work/ports-drawn") % 6 * 20))
 }
 
+# Prints the path of a server that takes the keeper's folder out of its file, unless it is node 0.
+without_failover() {
+    cat >"$work/without-failover" <<SCRIPT
+#!/bin/sh
+grep -qx 'self = 0' "\$2" || sed -i 's/^keeper_dir.*/keeper_dir = ""/' "\$2"
+exec "$SHERD_SERVER" "\$@"
+SCRIPT
+    chmod +x "$work/without-failover"
+    echo "$work/without-failover"
+}
+
 cluster_up() {
     cluster_down
     dir=$work/cluster
+    first_server=$SHERD_SERVER
+    if [ "${1-}" = --one-keeper ]; then
+        first_server=$(without_failover)
+        shift
+    fi
     for attempt in 1 2 3 4 5; do
         base_port=$(random_port)
-        if "$sherd" cluster up --dir "$dir" --base-port "$base_port" --store memory "$@" \
-            >"$out" 2>"$err"; then
+        if SHERD_SERVER=$first_server "$sherd" cluster up --dir "$dir" --base-port "$base_port" \
+            --store memory "$@" >"$out" 2>"$err"; then
             cluster=$dir
             export SHERD_CONF="$dir/cluster.conf"
             return 0
@@ -152,6 +171,14 @@ until_it_prints() {
     deadline=$(($(date +%s) + 60))
     until expect 0 "$@" && grep -qF -- "$text" "$out"; do
         [ "$(date +%s)" -lt $deadline ] || fail "'$text' is never printed: $(head -c 300 "$out")"
+    done
+}
+
+until_it_works() {
+    deadline=$(($(date +%s) + 60))
+    until "$@" >"$out" 2>"$err"; do
+        [ "$(date +%s)" -lt $deadline ] || fail "it never succeeds: $*"
+        sleep 0.1
     done
 }
 
@@ -196,7 +223,14 @@ replace_node() {
     file_says "$cluster/node-$1.log" 'rebuild: '
 }
 
+keeper_node() {
+    until_it_works sh -c '"$0" status --json | python3 -c "$1"' "$sherd" \
+        'import json, sys; print(json.load(sys.stdin)["keeper"]["node"])'
+    cat "$out"
+}
+
 keeper_waits() {
+    grep -q '^keeper_dir = ""' "$cluster/node-1.conf" || fail "keeper_waits needs --one-keeper"
     sed -i '/^vacate_after_ms/d' "$cluster/node-0.conf"
     echo "vacate_after_ms = $1" >>"$cluster/node-0.conf"
     node kill 0

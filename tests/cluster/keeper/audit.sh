@@ -14,7 +14,7 @@ leave_three_shards() { # KEY; its partition alone keeps the slots of nodes 4 and
     status_says '"audits":{"wanted":0,"failed":1},.*"vacant":255,' --json
 }
 
-cluster_up --nodes 6 --code 4+2 --store lmdb
+cluster_up --one-keeper --nodes 6 --code 4+2 --store lmdb
 expect 0 sherd ns set default --min-shards 4 --timeout 30000 # it is written with four nodes
 keeper_waits 600000
 until_it_prints '6 of 6 shards held' sherd set whole held --timeout 30000

@@ -23,7 +23,7 @@ both_give() { # CODE [VALUE]
     done
 }
 
-cluster_up --nodes 6 --code 4+2 --store lmdb
+cluster_up --one-keeper --nodes 6 --code 4+2 --store lmdb
 expect 0 sherd ns set default --min-shards 4 --timeout 30000 # it is written with four nodes
 keeper_waits 600000
 expect 0 set_both first

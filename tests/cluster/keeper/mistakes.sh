@@ -55,7 +55,7 @@ is_whole() {
     prints cherry
 }
 
-cluster_up --nodes 3 --code 2+1 --store lmdb
+cluster_up --one-keeper --nodes 3 --code 2+1 --store lmdb
 expect 0 sherd set fruit cherry
 for node in 0 1 2; do expect 0 sherd cluster kill $node --dir "$cluster"; done
 mkdir "$cluster/node-0.other" "$cluster/node-1.other" "$cluster/node-2.other" # empty mount points
@@ -197,7 +197,7 @@ stop_all
 echo "== the keeper's machine is lost, and another's disk is not mounted: a single copy is heard"
 cluster_down
 rm -r "$work/cluster"
-cluster_up --nodes 3 --code 1+2 --store lmdb
+cluster_up --one-keeper --nodes 3 --code 1+2 --store lmdb
 expect 0 sherd set fruit cherry
 for node in 0 1 2; do expect 0 sherd cluster kill $node --dir "$cluster"; done
 mkdir "$cluster/node-0.other" "$cluster/node-1.other"

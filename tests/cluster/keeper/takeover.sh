@@ -30,7 +30,7 @@ is_whole() {
     prints cherry
 }
 
-cluster_up --nodes 6 --code 4+2 --store lmdb
+cluster_up --one-keeper --nodes 6 --code 4+2 --store lmdb
 until_it_prints '6 of 6 shards held' sherd set fruit cherry
 
 echo '== it goes on without a node, which has a map that nobody else has seen'
@@ -73,7 +73,7 @@ prints 'map 20000' # and not that of a third takeover
 echo '== who returns while the keeper is down finds the new map, not the one that was missed'
 cluster_down
 rm -r "$work/cluster"
-cluster_up --nodes 7 --code 1+6 --store lmdb
+cluster_up --one-keeper --nodes 7 --code 1+6 --store lmdb
 miss_a_map 1 2 3 4 5 6
 nodes start 2 3 4 5 0
 status_says 'map 100000[2-9], live'

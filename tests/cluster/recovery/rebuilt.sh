@@ -19,7 +19,7 @@ rebuild_without_keeper() {
     node kill 3
 }
 
-cluster_up --nodes 6 --code 4+2 --store lmdb
+cluster_up --one-keeper --nodes 6 --code 4+2 --store lmdb
 keeper_waits 600000
 store 1 30 6
 

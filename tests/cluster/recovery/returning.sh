@@ -12,7 +12,7 @@ all_are_read() {
     [ "$(grep -c '"value":"precious"' "$out")" -eq 100 ] || fail "values are missing"
 }
 
-cluster_up --nodes 6 --code 4+2 --store disk
+cluster_up --one-keeper --nodes 6 --code 4+2 --store disk
 keeper_waits 1000
 # shellcheck disable=SC2046 # a list of words
 expect 0 sherd mset --timeout 30000 $(seq -f 'key%.0f precious' 1 100) deleted secret changed old

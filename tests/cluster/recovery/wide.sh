@@ -3,7 +3,7 @@
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
 
-cluster_up --nodes 5 --code 2+1
+cluster_up --one-keeper --nodes 5 --code 2+1
 keeper_waits 600000
 expect 0 sherd ns create safe --code 1+4 --timeout 30000
 expect 0 sherd status --wait 60
@@ -25,7 +25,7 @@ status_says 'cannot be written, and [1-9][0-9]* of them cannot be read'
 echo '== ... and what one more loss would cost'
 stop_servers --purge
 cluster=
-cluster_up --nodes 3 --code 1+2 --recovery-rate 1
+cluster_up --one-keeper --nodes 3 --code 1+2 --recovery-rate 1
 head -c 50000 /dev/urandom >"$work/value"
 for key in $(seq 40); do expect 0 sherd set "$key" --file "$work/value" --timeout 30000; done
 node wipe 2
