@@ -1,8 +1,8 @@
 #!/bin/sh
 # demo.sh - sherd in a few minutes, from nothing: builds it, stores real files on six servers at
 # 4+2, kills two, reads everything back, starts the two with empty disks, watches them being rebuilt,
-# kills two others, and reads everything back again. On the way it shares keys between Redis,
-# memcached and HTTP clients through the gateway.
+# kills the keeper's server and another, and reads everything back again. On the way it shares keys
+# between Redis, memcached and HTTP clients through the gateway.
 #
 #   client/demo.sh
 #
@@ -179,9 +179,13 @@ cluster start 4
 "$sherd" recover 4 --watch
 "$sherd" status --wait 60
 
-step="killing two others, 0 and 2, reading every file back"
+step="killing server 0, which is the keeper: another takes over, and creates a namespace"
 say "$step"
 cluster kill 0
+"$sherd" ns create after-failover --timeout 30s
+
+step="killing server 2 as well, reading every file back"
+say "$step"
 cluster kill 2
 check_all
 all_clients_read fruit cherry
