@@ -179,10 +179,10 @@ cluster start 4
 "$sherd" recover 4 --watch
 "$sherd" status --wait 60
 
-step="killing server 0, which is the keeper: another takes over, and creates a namespace"
+step="killing server 0, which is the keeper: another takes over, and changes a namespace"
 say "$step"
 cluster kill 0
-"$sherd" ns create after-failover --timeout 30s
+"$sherd" ns set default --max-value 8MiB --timeout 30s
 
 step="killing server 2 as well, reading every file back"
 say "$step"

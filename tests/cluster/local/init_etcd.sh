@@ -77,7 +77,7 @@ echo "== the keeper's host fails"
 set -- $pids
 kill -9 "$1" "$4"
 pids="$2 $3 $5 $6"
-until_it_works sherd ns create pantry
+until_it_works sherd ns set default --max-value 1MiB
 expect 0 sherd get fruit
 prints cherry
 pids="$2 $3"

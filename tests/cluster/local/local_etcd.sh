@@ -11,7 +11,7 @@ members_running() {
 ask() { # PORT OPTION...
     url=https://127.0.0.1:$1/version
     shift
-    curl -fsS --noproxy '*' --max-time 30 --cacert "$cluster/etcd-ca.pem" "$@" "$url" >"$out" 2>"$err"
+    curl -fsS --http1.1 --noproxy '*' --max-time 30 --cacert "$cluster/etcd-ca.pem" "$@" "$url" >"$out" 2>"$err"
 }
 
 echo '== without the program, nothing is left but a log'
@@ -38,7 +38,7 @@ node kill etcd-0
 node kill "$(keeper_node)"
 expect 6 sherd cluster kill etcd-0 --dir "$cluster"
 members_running 2
-until_it_works sherd ns create pantry
+until_it_works sherd ns set default --max-value 1MiB
 expect 0 sherd cluster start --dir "$cluster"
 members_running 3
 
@@ -48,8 +48,8 @@ stop_servers
 members_running 0
 expect 0 sherd cluster up --dir "$cluster"
 members_running 3
-expect 0 sherd ns list
-prints pantry
+expect 0 sherd ns show default
+prints " 1024 KiB"
 expect 0 sherd get fruit --timeout 1min
 prints cherry
 

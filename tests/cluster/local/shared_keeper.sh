@@ -18,7 +18,7 @@ for number in 0 1 2; do
         fail "node $number does not share the folder"
 done
 node kill "$(keeper_node)"
-expect 0 sherd ns create pantry --timeout 1min
+expect 0 sherd ns set default --max-value 1MiB --timeout 1min
 expect 0 sherd get fruit
 prints cherry
 expect 2 sherd cluster kill etcd-0 --dir "$cluster"

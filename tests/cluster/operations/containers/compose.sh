@@ -114,14 +114,14 @@ test_image_alone() {
     must podman rm --force alone
 }
 
-# Node 0 is the first keeper. Only a keeper can create a namespace.
-has_keeper() { sherd ns create "$1"; sherd ns list | grep -w "$1"; }
+# Node 0 is the first keeper. Only a keeper can change a namespace.
+has_keeper() { sherd ns set default --max-value 8MiB --json | grep 8388608; }
 
 test_killed_server() {
     must podman kill sherd-node-0-1 sherd-etcd-0-1
     read_values
     write_values 41 50
-    eventually has_keeper taken-over
+    eventually has_keeper
     must compose start node-0 etcd-0
     wait_until_healthy
 }
