@@ -13,12 +13,13 @@ status_says '^  *in memory  *1 '
 expect 0 sherd ns drop fast --timeout 30000
 expect 0 sherd status --wait 60
 
-echo '== the keeper has moved, and only its own node knows; another node is down'
+echo '== the keeper has moved, and the running nodes have its old address; another node is down'
 sed -i "s/^\(keeper *=.*:\)[0-9]*/\1$((base_port + 7))/" "$cluster/cluster.conf" \
     "$cluster/node-0.conf"
 keeper_waits 600000
 node kill 5
-status_says 'node 1 runs, but does not report'
+status_says "keeper on node 0 (tcp://127.0.0.1:$((base_port + 7)))"
+status_says '^ *1 .* up .* 0\.[0-9] s'
 expect 0 sherd set key value --timeout 30000
 expect 5 sherd status --timeout 3000
 ! grep 'cannot be written' "$out" || fail "status reports an outage, but writes succeed"

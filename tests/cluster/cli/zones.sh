@@ -11,9 +11,9 @@ is_replaced() { # NODE: it is away until its slots are given to others
     expect 0 sherd status --wait 60
 }
 
-no_warning() { ! grep warning "$out" || fail "status warns of a zone that is not crowded"; }
+no_warning() { ! grep 'warning.* zone' "$out" || fail "status warns of a zone that is not crowded"; }
 
-cluster_up --nodes 4 --code 1+2 --zones 3 --store lmdb # nodes 0 and 3 share theirs
+cluster_up --one-keeper --nodes 4 --code 1+2 --zones 3 --store lmdb # nodes 0 and 3 share theirs
 echo 'vacate_after_ms = 5000' >>"$cluster/node-0.conf"
 expect 0 sherd cluster kill 0 --dir "$cluster"
 expect 0 sherd cluster start 0 --dir "$cluster"

@@ -53,7 +53,7 @@ is_whole() {
     prints cherry
 }
 
-cluster_up --nodes 3 --code 1+2 --store lmdb
+cluster_up --one-keeper --nodes 3 --code 1+2 --store lmdb
 state=$cluster/node-2.state conf=$cluster/node-2.conf
 expect 0 sherd set fruit apple
 node kill 2

@@ -19,6 +19,7 @@
 #   replace_node N           wipes it, starts it, and waits until it is rebuilt
 #   keeper_node              prints the number of the node that is the keeper, once there is one
 #   keeper_waits MS          with --one-keeper: restarts node 0, which then vacates a node after so long
+#   keeper_writes DIR yes|no  lets the present keeper with this folder write, or makes that fail
 #   accept_loss_until PATTERN  ... is in `sherd status --json`; what that printed is in $work/accepted
 #   faulty PROGRAM           prints the path of one whose disk does as $work/fault says (io_fault.h)
 #   fill_cache NS FOLDER     imports more than fits, and fails if any write is refused
@@ -235,6 +236,16 @@ keeper_waits() {
     echo "vacate_after_ms = $1" >>"$cluster/node-0.conf"
     node kill 0
     node start 0
+}
+
+keeper_writes() {
+    for lease in "$1"/lease.*; do
+        term=${lease##*/lease.}
+        case $2 in
+        yes) rmdir "$lease/staged.${term%.*}" ;;
+        no) until_it_works mkdir "$lease/staged.${term%.*}" ;;
+        esac
+    done
 }
 
 # On a slow machine the keeper may not answer in time.

@@ -111,18 +111,12 @@ serve 2 '/^node 2/s/127.0.0.1/127.0.0.2/'
 status_says 'this file has node 2 at tcp://127.0.0.2:.* differs' --conf "$file"
 stop_all
 
-echo '== a node does not reach the keeper: that was never heard, or is no more'
+echo "== a node's file has a wrong address of the keeper: it finds the right one"
 serve 2 '/^keeper /s/127.0.0.1/127.0.0.2/'
 for node in 0 1; do serve $node ''; done
 sherd status --json >"$out" || true
 ! grep -q 'does not report.*"uptime_ms":[12]\?[0-9]\{1,3\},"audits"' "$out" || fail "it is blamed at once"
-status_says 'node 2 runs, but does not report to'
-stop_all
-serve_all ''
 is_whole
-stop_last
-serve 2 '/^keeper /s/127.0.0.1/127.0.0.2/'
-status_says 'node 2 runs, but does not report to'
 stop_all
 
 echo "== the keeper's folder is another"
@@ -170,22 +164,21 @@ echo "== the keeper's folder is lost: the options, then the files are wrong"
 expect 2 "$SHERD_SERVER" --config "$cluster/node-0.conf" --keeper-lost --init
 says '--init for a new one'
 expect 2 "$SHERD_SERVER" --config "$cluster/node-1.conf" --keeper-lost
-says 'the node that carries the keeper'
+says 'a server that can be the keeper'
 serve 0 's/keeper"$/fourth"/; s/2+1/1+2/' --keeper-lost
 serve 1 ''
-serve 2 '/^keeper /s/127.0.0.1/127.0.0.2/'
+serve 2 ''
 status_says 'node 1 is not heard: .* another code'
-status_says 'node 2 runs, but does not report to'
 stop_all
 
 echo '== ... the first store that it hears of is of another cluster, and it cannot write'
-mkdir "$cluster/fourth/map.new"
 serve 0 's/keeper"$/fourth"/; s/\.state"/.third"/' --keeper-lost
 status_says 'the keeper hears too few'
+keeper_writes "$cluster/fourth" no
 for node in 1 2; do serve $node ''; done
 status_says 'node 0 is of another cluster'
 status_says 'the keeper cannot write its map'
-rmdir "$cluster/fourth/map.new"
+keeper_writes "$cluster/fourth" yes
 status_says '"version":1000002' --json
 stop_all
 

@@ -11,7 +11,7 @@ if ! grep -qs '^0*1 ' /proc/net/if_inet6; then
 fi
 
 # A local cluster gives free ports and the files; its nodes start anew, under other addresses.
-cluster_up --nodes 3 --code 2+1
+cluster_up --one-keeper --nodes 3 --code 2+1
 for node in 0 1 2; do expect 0 sherd cluster kill $node --dir "$cluster"; done
 rm -r "${cluster:?}"/keeper/*
 sed -i -e '/^keeper\|^node 1/s/127\.0\.0\.1/localhost/' -e "/^node 2/s/127\\.0\\.0\\.1/$ipv6/" "$SHERD_CONF"

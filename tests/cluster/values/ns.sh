@@ -5,7 +5,7 @@ set -u
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
 
-cluster_up --nodes 4 --code 2+1 --store lmdb
+cluster_up --one-keeper --nodes 4 --code 2+1 --store lmdb
 
 # ---- Made ----
 expect 0 sherd ns list;                       prints "default"; prints "2+1"
@@ -118,12 +118,12 @@ expect 1 sherd -n wide get k                  # not the same one
 expect 0 sherd status --wait 30;              prints "healthy"
 
 # ---- A keeper forgets what it took up, and somebody else has the name first ----
-mkdir "$cluster/keeper/map.new"
+keeper_writes "$cluster/keeper" no
 "$sherd" ns create twice --code 2+1 --timeout 60000 >"$work/first" 2>&1 &
 first=$!
 file_says "$cluster/node-0.log" 'cannot be written'
 node kill 0
-rmdir "$cluster/keeper/map.new"
+keeper_writes "$cluster/keeper" yes
 node start 0
 expect 0 sherd ns create twice --code 1+1 --timeout 30000
 ! wait $first || fail "it was made twice: $(cat "$work/first")"

@@ -33,7 +33,7 @@ is_denied "another cluster's" --credential "$work/earlier.key"
 
 stop_servers --purge
 cluster=
-cluster_up --code 2+1 --nodes 3
+cluster_up --one-keeper --code 2+1 --nodes 3
 is_denied 'runs without keys' --credential "$work/earlier.key"
 
 expect 0 "$other_release" ask "$SHERD_CONF" 1 200
