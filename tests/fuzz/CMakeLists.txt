@@ -28,6 +28,7 @@ endfunction()
 sherd_add_fuzz(wire SOURCES records.c LINKS sherd_coord)
 sherd_add_fuzz(credential RUNS 2000 LINKS sherd_client_core PkgConfig::SODIUM)
 sherd_add_fuzz(map LINKS sherd_coord)
+sherd_add_fuzz(raft LINKS sherd_coord)
 sherd_add_fuzz(report LINKS sherd_coord)
 sherd_add_fuzz(roster LINKS sherd_client_core)
 sherd_add_fuzz(keeper LINKS sherd_coord

@@ -1,6 +1,7 @@
 /* fuzz_corpus FOLDER - writes what the fuzz targets begin from, FOLDER/<target>/..., always the
  * same bytes. Run it again when a format changes. What was found by fuzzing is not made here. */
 #include "tests/fuzz/corpus.h"
+#include "coord/wire/raft.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -284,6 +285,34 @@ static void write_reports(void)
     }
 }
 
+static void write_raft(void)
+{
+    static const struct sherd_raft_request requests[] = {
+        {.operation = SHERD_RAFT_GET, .timeout_ms = 1000},
+        {                              .operation = SHERD_RAFT_LIST,        .after = {"key", 3}                  },
+        {    .operation = SHERD_RAFT_PUT,      .expires_ms = 5,                        .value = {"value", 5}},
+        { .operation = SHERD_RAFT_DELETE,              .condition = SHERD_RAFT_IF_REVISION,                                .revision = 7},
+    };
+    static const struct sherd_raft_result results[] = {
+        {.outcome = SHERD_CONFLICT, .revision = 7, .size = 5, .value = {"value", 5}},
+        {.items = {"\1\0a\5\0\0\0\2\0bc\0\0\0\0", 15},    .after = {"bc", 2}                },
+    };
+    uint8_t out[128];
+    char name[32];
+
+    for (size_t i = 0; i < sizeof(requests) / sizeof(*requests); i++) {
+        sherd_raft_request_encode(&requests[i], out);
+        snprintf(name, sizeof(name), "request-%zu", i);
+        corpus_write("raft", name,
+                     (struct sherd_bytes){out, sherd_raft_request_bytes(&requests[i])});
+    }
+    for (size_t i = 0; i < sizeof(results) / sizeof(*results); i++) {
+        sherd_raft_result_encode(&results[i], out);
+        snprintf(name, sizeof(name), "result-%zu", i);
+        corpus_write("raft", name, (struct sherd_bytes){out, sherd_raft_result_bytes(&results[i])});
+    }
+}
+
 int main(int argc, char **argv)
 {
     if (argc != 2) stop("usage: fuzz_corpus FOLDER");
@@ -303,6 +332,7 @@ int main(int argc, char **argv)
     write_maps("20+12", new_map(20, 12, 32, 2));
     write_limit_maps();
     write_reports();
+    write_raft();
     corpus_write_store();
     corpus_write_texts();
     return 0;
