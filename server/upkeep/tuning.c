@@ -18,6 +18,7 @@ static void set_memory(struct sherd_tuning *t, uint64_t bytes)
     sherd_work_queues_bound(t->queues, t->budget->bytes);
     sherd_unread_limit(t->unread, t->budget->spare);
     atomic_store(&t->signals->spare_bytes, t->budget->spare);
+    sherd_eviction_note_new_limit(t->eviction);
 }
 
 static void apply(struct sherd_tuning *t, enum sherd_setting_id id, uint64_t value)
@@ -28,6 +29,7 @@ static void apply(struct sherd_tuning *t, enum sherd_setting_id id, uint64_t val
     case SHERD_SETTING_MAX_MEMORY: set_memory(t, value); break;
     case SHERD_SETTING_MAX_DISK:
         if (store->ops->limit_files) store->ops->limit_files(store, value);
+        sherd_eviction_note_new_limit(t->eviction);
         break;
     case SHERD_SETTING_RECOVERY_RATE: atomic_store(&t->signals->recovery_rate_bytes, value); break;
     case SHERD_SETTING_SCRUB_RATE:
