@@ -15,16 +15,16 @@ static const struct sherd_option table[] = {
     {"config", "FILE", .letter = 'c',
      .help = "the configuration (conf/sherd.conf shows every option)"},
     {"self", "N", .help = "which of its nodes this is, instead of `self` in the file"},
-    {"keeper-dir", "DIR", .help = "this node carries the keeper, instead of `keeper_dir`"},
+    {"keeper-dir", "DIR", .help = "the folder of the keeper's lease and state, instead of `keeper_dir`"},
     {"credential", "FILE",
      .help = "this node's keys, instead of `credential`. Without keys a server listens only on "
              "loopback; `sherd cluster init` makes them"},
     {"init",
-     .help = "with the keeper in this node and no map yet: make the first one. For one start: "
+     .help = "if keeper_dir or etcd has no map yet: make the first one. For one start: "
              "given always, disks that are not mounted make a new, empty cluster"},
     {"keeper-lost",
-     .help = "with the keeper in this node, and no map though the cluster exists: take it over "
-             "from the nodes. The old keeper must not run any more"},
+     .help = "if keeper_dir or etcd has no map though the cluster exists: take it over from the "
+             "nodes. The old keeper must not run any more"},
     {"store-lost",
      .help = "if this node had another store, that is gone for good. Without this the keeper "
              "waits for it while too few nodes are left for a rebuild, or where the old store "
@@ -42,10 +42,13 @@ static const struct sherd_option table[] = {
 
 static const char notes[] =
     "With SHERD_NODES, a list of the endpoints of all nodes, no file is needed.\n"
+    "SIGHUP reads the file again.\n"
     "\n"
     "A cluster by hand, six nodes of one file:\n"
     "  sherd-server --config conf/local-6.conf --self 0 --keeper-dir /tmp/keeper --init &\n"
-    "  for i in 1 2 3 4 5; do sherd-server --config conf/local-6.conf --self $i & done\n"
+    "  for i in 1 2 3 4 5; do\n"
+    "    sherd-server --config conf/local-6.conf --self $i --keeper-dir /tmp/keeper &\n"
+    "  done\n"
     "  sherd --conf conf/local-6.conf status\n";
 
 /* An administrator's shell may export SHERD_CREDENTIAL for the command line. A user's credential

@@ -107,6 +107,13 @@ static struct bad {
     {"self below 0", THREE "self = -1\n", "5: self = -1: must be 0 to 255"},
     {"a keeper at a node's port", THREE "keeper = \"tcp://127.0.0.1:7002\"\n",
      "6: keeper: node 1 has the same endpoint"},
+    {"copies beside another code", THREE "replication_factor = 3\n", "6: replication_factor = 3 means the code 1+2"},
+    {"more copies than nodes", "replication_factor = 2\nnode 0 { endpoint = \"tcp://a:1\" }\n", "3: replication_factor = 2 needs at least 2 nodes"},
+    {"a TTL in months", THREE "default_ttl = 1M\n", "5: default_ttl = \"1M\": must be"},
+    {"no time for transactions", THREE "transaction_timeout = 0\n", "5: transaction_timeout = \"0\": must be"},
+    {"etcd without a scheme", THREE "etcd = \"a:2379\"\n", "5: etcd must be URLs"},
+    {"etcd with a password", THREE "etcd = \"https://u:p@a:2379\"\n", "5: etcd must be URLs"},
+    {"etcd with a path", THREE "etcd = \"https://a:2379/v3\"\n", "5: etcd must be URLs"},
     {"a brace too many", THREE "}\n", "5: "},
     {"a brace too few", "node 0 {\n", "2: "},
     {"a missing value", "code =\n", "2: "},
@@ -529,6 +536,46 @@ static void parses_durations(void **state)
     }
 }
 
+static void reads_settings_and_etcd(void **state)
+{
+    struct sherd_conf conf;
+    char error[256];
+
+    (void)state;
+    assert_int_equal(load(NODE(0, 1)
+                              NODE(1, 2) "replication_factor = 2\ndefault_ttl = 90\n"
+                                         "Enable_Transactions = OFF\ntransaction_timeout = 1 min\n"
+                                         "etcd = \"HTTPS://a/, http://[::1]:9\"\n",
+                          &conf, error, sizeof(error)),
+                     0);
+    assert_true(conf.k == 1 && conf.m == 1);
+    assert_int_equal(conf.settings.values[SHERD_SETTING_DEFAULT_TTL], 90000);
+    assert_int_equal(conf.settings.values[SHERD_SETTING_TRANSACTION_TIMEOUT], 60000);
+    assert_true(sherd_settings_has(&conf.settings, SHERD_SETTING_ENABLE_TRANSACTIONS));
+    assert_int_equal(conf.settings.values[SHERD_SETTING_ENABLE_TRANSACTIONS], 0);
+    assert_false(sherd_settings_has(&conf.settings, SHERD_SETTING_MAX_MEMORY));
+    assert_string_equal(conf.etcd.urls, "https://a:2379,http://[::1]:9");
+    sherd_conf_fini(&conf);
+}
+
+static void keeps_the_password_of_etcd_secret(void **state)
+{
+    static const char text[] = THREE "etcd_password = hunter2\n";
+    struct sherd_conf conf;
+    char path[256], error[256];
+
+    (void)state;
+    write_file("secret.conf", text, strlen(text), path, sizeof(path));
+    assert_int_equal(chmod(path, 0644), 0);
+    assert_int_equal(sherd_conf_load(path, &conf, error, sizeof(error)), -EINVAL);
+    assert_non_null(strstr(error, "chmod 600"));
+    assert_null(strstr(error, "hunter2"));
+    assert_int_equal(chmod(path, 0600), 0);
+    assert_int_equal(sherd_conf_load(path, &conf, error, sizeof(error)), 0);
+    assert_string_equal(conf.etcd.password, "hunter2");
+    sherd_conf_fini(&conf);
+}
+
 int main(void)
 {
     static const struct CMUnitTest single[] = {
@@ -546,6 +593,8 @@ int main(void)
         cmocka_unit_test(parses_durations),
         cmocka_unit_test(reads_files_as_people_save_them),
         cmocka_unit_test(prepares_a_server),
+        cmocka_unit_test(reads_settings_and_etcd),
+        cmocka_unit_test(keeps_the_password_of_etcd_secret),
     };
     struct CMUnitTest tests[LEN(bads) + LEN(single)] = {0};
     char name[] = "/tmp/test_conf.XXXXXX";

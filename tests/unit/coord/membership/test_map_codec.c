@@ -341,6 +341,9 @@ static void damage_is_seen(void **state)
     assert_int_equal(decode(sherd_map_encode(made, encoded, sizeof(encoded))), row->rc);
 }
 
+/* Behind the partitions of a map without settings. */
+enum { TAIL_BYTES = 8 * SHERD_FILED_LISTS + 2 * 4 + HASH_BYTES };
+
 /* What the encoder would not write: a byte of the small map, of its first partition or of its head
  * (the partitions have a known size, and stand at the end). */
 static struct patch {
@@ -364,7 +367,7 @@ static struct patch {
     {"a store that sheds parity",         67, -EBADMSG, false, 1    },
     {"an unknown tier",                   68, -EBADMSG, false, 2    },
     {"more shards needed than there are", 69, -EBADMSG, false, 33   },
-    {"a name with a capital",             91, -EBADMSG, false, 'D'  },
+    {"a name with a capital",             92, -EBADMSG, false, 'D'  },
     {"a partition that is not lost",      8,  0,        true,  0    },
     {"an unknown flag",                   8,  -EBADMSG, true,  4    },
     {"no open epoch",                     9,  -EBADMSG, true,  0    },
@@ -377,7 +380,7 @@ static void patch_is_seen(void **state)
 {
     const struct patch *row = *state;
     size_t size = small_map();
-    size_t partitions = size - HASH_BYTES - 2UL * (10 + 3 * 6 + 8 + 3 * 6 + 8 + 2 * 6);
+    size_t partitions = size - TAIL_BYTES - 2UL * (10 + 3 * 6 + 8 + 3 * 6 + 8 + 2 * 6);
 
     encoded[(row->in_partition ? partitions : 0) + row->offset] = row->value;
     fix_checksum(size);
@@ -419,7 +422,7 @@ static void a_slot_beyond_the_limit_is_refused(void **state)
             p->node[slot] = SHERD_NO_NODE;
         size_t size = sherd_map_encode(made, encoded, sizeof(encoded));
         int rc =
-            decode_grown(size, 63, size - HASH_BYTES - epochs, (struct sherd_bytes){"\xff\xff", 2});
+            decode_grown(size, 63, size - TAIL_BYTES - epochs, (struct sherd_bytes){"\xff\xff", 2});
         assert_int_equal(rc, m == 29 ? 0 : -EBADMSG);
     }
 }
@@ -427,7 +430,7 @@ static void a_slot_beyond_the_limit_is_refused(void **state)
 static void one_more_than_the_limit_is_refused(void **state)
 {
     static const uint8_t epoch[8 + 2 * 6] = {200, 0, 0, 0, 3}; /* voters: slots 0 and 1 */
-    const size_t endpoint = 58 + 40 + 17, partition = 10 + 3 * 6;
+    const size_t endpoint = 58 + 41 + 17, partition = 10 + 3 * 6;
     struct sherd_partition *p = &made->partitions[0];
 
     (void)state;
@@ -437,7 +440,7 @@ static void one_more_than_the_limit_is_refused(void **state)
         p->open_count = count;
         for (uint32_t i = 0; i < count; i++)
             p->open[i] = (struct sherd_epoch){.epoch = 100 + i, .voters = 3};
-        size_t size = sherd_map_encode(made, encoded, sizeof(encoded)), end = size - HASH_BYTES;
+        size_t size = sherd_map_encode(made, encoded, sizeof(encoded)), end = size - TAIL_BYTES;
         int rc = decode_grown(size, end - count * sizeof(epoch) - partition + 9, end,
                               (struct sherd_bytes){epoch, sizeof(epoch)});
         assert_int_equal(rc, count < SHERD_OPEN_EPOCHS_MAX ? 0 : -EBADMSG);
