@@ -151,21 +151,22 @@ int sherd_keeper_authority_open(struct sherd_keeper_authority *a, enum sherd_kee
     return 0;
 }
 
-void sherd_keeper_authority_apply_nodes(struct sherd_keeper_authority *a)
+bool sherd_keeper_authority_apply_nodes(struct sherd_keeper_authority *a)
 {
     struct sherd_membership *m = &a->membership;
     struct sherd_membership_config config = {
         .init = m->config.init, .provisional = m->config.provisional, .republish = true};
 
-    if (!sherd_node_list_differs(m->map, a->conf)) return;
+    if (!sherd_node_list_differs(m->map, a->conf)) return false;
     if (!a->bytes) {
         begin_without(a, config.init);
-        return;
+        return true;
     }
 
     int rc = sherd_map_decode((struct sherd_bytes){a->bytes, a->size}, m->next);
     SHERD_ASSERT(rc == 0); /* as it did before */
     begin(a, config);
+    return true;
 }
 
 void sherd_keeper_authority_close(struct sherd_keeper_authority *a)

@@ -48,8 +48,8 @@ int sherd_keeper_authority_open(struct sherd_keeper_authority *a, enum sherd_kee
                                 char problem[SHERD_KEEPER_PROBLEM_SIZE]);
 void sherd_keeper_authority_close(struct sherd_keeper_authority *a);
 
-/* Begins anew with the nodes of `conf`, if they differ from the map's. */
-void sherd_keeper_authority_apply_nodes(struct sherd_keeper_authority *a);
+/* Begins anew with the nodes of `conf`, if they differ from the map's. Returns whether it has. */
+bool sherd_keeper_authority_apply_nodes(struct sherd_keeper_authority *a);
 
 /* Takes the next decision, if one is due, and stores it. Returns true if it did: the nodes are then
  * to be told, and another decision may follow. */

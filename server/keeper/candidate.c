@@ -353,6 +353,7 @@ static int look_first(struct sherd_candidate *c)
         if (l->folder || l->prospect != SHERD_PROSPECT_EMPTY || now_ms() >= end_ms) break;
     }
     if (l->folder && l->prospect != SHERD_PROSPECT_UNUSABLE) return 0;
+    if (l->folder_error < 0) return l->folder_error;
     log_error("keeper: %s", l->problem);
     return -EINVAL;
 }

@@ -274,7 +274,7 @@ void sherd_keeper_reconfigure(struct sherd_keeper *k, const struct sherd_conf *c
 {
     stop_thread(k);
     k->authority.conf = k->config.conf = conf;
-    sherd_keeper_authority_apply_nodes(&k->authority);
+    if (sherd_keeper_authority_apply_nodes(&k->authority)) sherd_keeper_peers_forget(&k->peers);
     if (start_thread(k) < 0) sherd_office_give_up(k->config.office);
 }
 

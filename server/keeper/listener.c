@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client/net/lookup.h"
 #include "server/common/router.h"
 
 #define DEFAULT_PORT "7599"
@@ -21,12 +22,34 @@ static int bind_to(const struct sherd_keeper_config *config, const char *endpoin
                              STUCK_MAX_MS, socket);
 }
 
-static void on_own_host(const struct sherd_keeper_config *config, const char *port,
-                        char out[SHERD_ENDPOINT_BYTES_MAX])
+static void with_port(const char *endpoint, const char *port, char out[SHERD_ENDPOINT_BYTES_MAX])
 {
-    const char *own = config->node_endpoint;
+    int host_size = (int)(strrchr(endpoint, ':') - endpoint);
 
-    snprintf(out, SHERD_ENDPOINT_BYTES_MAX, "%.*s:%s", (int)(strrchr(own, ':') - own), own, port);
+    snprintf(out, SHERD_ENDPOINT_BYTES_MAX, "%.*s:%s", host_size, endpoint, port);
+}
+
+/* Each address of a name would get another port, so only the first is used. */
+static int bind_to_any_port(const struct sherd_keeper_config *config, void **socket,
+                            char endpoint[SHERD_ENDPOINT_BYTES_MAX])
+{
+    char numeric[SHERD_ENDPOINT_BYTES_MAX];
+    size_t size = SHERD_ENDPOINT_BYTES_MAX;
+
+    strlcpy(numeric, config->node_endpoint, sizeof(numeric));
+    if (sherd_lookup_is_name(config->node_endpoint)) {
+        struct addrinfo *list = NULL;
+        int rc = sherd_lookup_now(config->node_endpoint, &list);
+
+        if (rc < 0) return rc;
+        sherd_lookup_spell(config->node_endpoint, list, numeric);
+        freeaddrinfo(list);
+    }
+    with_port(numeric, "*", endpoint);
+
+    int rc = bind_to(config, endpoint, socket);
+    if (rc == 0 && zmq_getsockopt(*socket, ZMQ_LAST_ENDPOINT, endpoint, &size) < 0) rc = -errno;
+    return rc;
 }
 
 int sherd_keeper_listen(const struct sherd_keeper_config *config, void **socket,
@@ -35,20 +58,16 @@ int sherd_keeper_listen(const struct sherd_keeper_config *config, void **socket,
     const char *configured = config->conf->keeper;
     bool is_first =
         configured[0] && sherd_lease_kind_of(config->office->lease) == SHERD_LEASE_FOLDER;
-    size_t size = SHERD_ENDPOINT_BYTES_MAX;
 
     if (is_first) {
         int rc = bind_to(config, configured, socket);
 
-        strlcpy(endpoint, configured, size);
+        strlcpy(endpoint, configured, SHERD_ENDPOINT_BYTES_MAX);
         if (rc == 0 || strncmp(configured, "tcp://", strlen("tcp://")) != 0) return rc;
     }
-    on_own_host(config, configured[0] ? strrchr(configured, ':') + 1 : DEFAULT_PORT, endpoint);
+    with_port(config->node_endpoint, configured[0] ? strrchr(configured, ':') + 1 : DEFAULT_PORT,
+              endpoint);
     if ((!is_first || strcmp(endpoint, configured) != 0) && bind_to(config, endpoint, socket) == 0)
         return 0;
-    on_own_host(config, "*", endpoint);
-
-    int rc = bind_to(config, endpoint, socket);
-    if (rc == 0 && zmq_getsockopt(*socket, ZMQ_LAST_ENDPOINT, endpoint, &size) < 0) rc = -errno;
-    return rc;
+    return bind_to_any_port(config, socket, endpoint);
 }

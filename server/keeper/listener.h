@@ -8,7 +8,7 @@
 
 #include "server/keeper/keeper.h"
 
-/* Returns 0 with the ROUTER and the endpoint to announce, or a negative errno, logged. */
+/* Returns 0 with the ROUTER and the endpoint to announce, or a negative errno. */
 int sherd_keeper_listen(const struct sherd_keeper_config *config, void **socket,
                         char endpoint[SHERD_ENDPOINT_BYTES_MAX]);
 

@@ -127,8 +127,8 @@ static bool open_folder(struct sherd_lookout *l)
         return true;
     }
     if (l->folder || now_ms() < l->reopen_ms) return false;
-    if (open_lease(l, SHERD_LEASE_FOLDER, may_create, &l->folder) < 0)
-        l->reopen_ms = now_ms() + RETRY_MS;
+    l->folder_error = open_lease(l, SHERD_LEASE_FOLDER, may_create, &l->folder);
+    if (l->folder_error < 0) l->reopen_ms = now_ms() + RETRY_MS;
     return false;
 }
 

@@ -28,6 +28,7 @@ struct sherd_lookout {
     uint64_t cluster;                /* this node's; 0: not known */
 
     struct sherd_lease *folder, *etcd; /* NULL: not open */
+    int folder_error;                  /* of the last attempt to open it, or 0 */
     bool was_empty;
     uint64_t reopen_ms, rejudge_ms; /* monotonic: when a failure is tried again */
 

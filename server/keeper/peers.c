@@ -22,10 +22,15 @@ static void forget_peer(struct sherd_keeper_peer *peer)
     peer->known = false;
 }
 
-void sherd_keeper_peers_fini(struct sherd_keeper_peers *p)
+void sherd_keeper_peers_forget(struct sherd_keeper_peers *p)
 {
     for (size_t i = 0; i < SHERD_NODES_MAX; i++)
         forget_peer(&p->of[i]);
+}
+
+void sherd_keeper_peers_fini(struct sherd_keeper_peers *p)
+{
+    sherd_keeper_peers_forget(p);
     sherd_router_reply_fini(&p->push);
 }
 

@@ -31,6 +31,9 @@ struct sherd_keeper_peers {
 
 void sherd_keeper_peers_fini(struct sherd_keeper_peers *p);
 
+/* Nothing is pushed to a node until it has reported again. */
+void sherd_keeper_peers_forget(struct sherd_keeper_peers *p);
+
 /* Returns the envelope for any message of the keeper, and advances the clock. */
 struct sherd_envelope sherd_keeper_peers_envelope(struct sherd_keeper_peers *p, uint8_t type);
 

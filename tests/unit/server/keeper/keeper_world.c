@@ -213,7 +213,7 @@ void call(struct node *n, enum sherd_message_kind kind)
 int start(struct world *w, bool init)
 {
     const struct sherd_keeper_config config = {.conf = &w->conf,
-                                               .node_endpoint = "tcp://127.0.0.1:1",
+                                               .node_endpoint = "tcp://localhost:1",
                                                .origin =
                                                    init ? SHERD_KEEPER_INIT : SHERD_KEEPER_STORED,
                                                .office = &w->office,
