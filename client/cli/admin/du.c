@@ -1,4 +1,5 @@
 /* du.c - the space that each namespace and each node uses. */
+#include <sherd/async.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -180,7 +181,11 @@ static void select_spaces(const struct cli *cli, struct usage *usage)
 static int show_usage(const struct cli *cli, const struct cli_session *s, struct usage *usage)
 {
     const char *name = cli->options.ns != NULL ? cli->options.ns : "";
+    struct sherd_ns_rules rules;
 
+    if (sherd_ns_rules(s->client, 0, &rules) && rules.engine == SHERD_NS_RAFT)
+        return cli_report(cli, SHERD_UNSUPPORTED, NULL,
+                          "a raft namespace is kept in etcd, and takes no space on the nodes");
     if (usage->health.silent == usage->health.count)
         return cli_fail_outcome(cli, (struct sherd_bytes){"", 0}, SHERD_NO_QUORUM);
     usage->count = cli_space_sum(&usage->health, s, usage->spaces);
