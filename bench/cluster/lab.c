@@ -206,22 +206,21 @@ int bench_lab_kill(const struct bench_lab *lab, enum bench_place place, unsigned
     return run(lab, lab->sherd, place, command, stderr);
 }
 
-/* The node runs on, and the map gets the proxy's port for it. The keeper reads endpoints only when
- * it starts: so node 0, which carries it, is restarted, and rebuilt. */
+/* The node runs on, and the map gets the proxy's port for it. Any node may be the keeper, so all
+ * are told to read the file again. */
 int bench_lab_delay(struct bench_lab *lab, enum bench_place place, unsigned node, unsigned ms)
 {
     uint16_t port = port_of(lab, place, node), front = port_of(lab, place, PORTS_EACH - 1);
     char command[COMMAND_SIZE];
-    int code = bench_lab_kill(lab, place, 0), rc;
+    int rc = bench_delay_start(front, port, ms, &lab->proxies[place]);
 
-    if (code != 0) return code;
-    rc = bench_delay_start(front, port, ms, &lab->proxies[place]);
     if (rc < 0) return bench_fail(BENCH_ENVIRONMENT, "no proxy at %u: %s", front, strerror(-rc));
     snprintf(command, sizeof(command),
              "sed -i s/:%u/:%u/ \"$1/cluster.conf\" && "
-             "\"$0\" cluster start 0 --dir \"$1\" >/dev/null && "
-             "\"$0\" status --wait 120 --dir \"$1\" >\"$1/status\" && "
-             "grep -q :%u \"$1/status\" || { cat \"$1/status\"; exit 1; }",
+             "for file in \"$1\"/node-*.pid; do kill -HUP $(cat \"$file\"); done && "
+             "for try in $(seq 100); do "
+             "\"$0\" status --wait 120 --dir \"$1\" >\"$1/status\" || break; "
+             "grep -q :%u \"$1/status\" && exit 0; sleep 0.1; done; cat \"$1/status\"; exit 1",
              port, front, front);
     if (run(lab, lab->sherd, place, command, stderr) == 0) return 0;
     return bench_fail(BENCH_FAILED, "node %u is not healthy behind its proxy", node);

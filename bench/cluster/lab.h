@@ -38,7 +38,7 @@ struct bench_lab_use bench_lab_use(const struct bench_lab *lab, enum bench_place
 /* 0, or an exit code after a report. */
 int bench_lab_kill(const struct bench_lab *lab, enum bench_place place, unsigned node);
 
-/* From now on the node's answers come so much later; once a cluster, and not for node 0. 0, or an
+/* From now on the node's answers come so much later; once a cluster. 0, or an
  * exit code after a report. */
 int bench_lab_delay(struct bench_lab *lab, enum bench_place place, unsigned node, unsigned ms);
 
