@@ -11,7 +11,7 @@ lives() { # SECONDS KEY [OPTION...]
     shift
     expect 0 sherd ttl "$@" --json
     left=$(($(sed 's/.*"ttl_ms":\([0-9]*\).*/\1/' "$out") / 1000))
-    [ $left -le "$seconds" ] && [ $left -gt $((seconds - 60)) ] || fail "$1 lives for $left s"
+    [ $((left <= seconds && left > seconds - 60)) -eq 1 ] || fail "$1 lives for $left s"
 }
 transaction() { printf 'set a 1\nset b 2\ncommit\n' | sherd txn; }
 
@@ -65,6 +65,7 @@ echo '== settings outlast a restart, and reach a node that was down'
 node kill 2
 expect 0 sherd config set scrub_rate 3M
 prints 'do not answer: 2'
+# shellcheck disable=SC2119 # the data stays
 stop_servers
 expect 0 sherd cluster up --dir "$cluster"
 until_it_prints 'cluster  0-2' sherd config get scrub_rate

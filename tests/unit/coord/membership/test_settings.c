@@ -25,7 +25,7 @@ static struct world {
 static bool step(void)
 {
     w.now_ms += 10;
-    for (uint16_t i = 0; i < NODES; i++) {
+    for (uint16_t i = 0; i < w.map->node_count; i++) {
         struct sherd_report r = {.node = i, .incarnation = INCARNATION + i};
 
         r.map_version = w.map->version;
@@ -58,7 +58,7 @@ static int setup(void **state)
     assert_true(w.map && w.next);
     sherd_map_begin(w.map, 2, 1, PARTITIONS);
     w.map->node_count = NODES;
-    for (uint16_t i = 0; i < NODES; i++)
+    for (uint16_t i = 0; i < w.map->node_count; i++)
         w.map->nodes[i] = (struct sherd_node){.id = i, .weight = 1};
     sherd_settings_set(&w.files[1], SHERD_SETTING_DEFAULT_TTL, 1000);
     start_keeper();
