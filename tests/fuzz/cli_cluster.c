@@ -1,12 +1,14 @@
 /* cli_cluster.c - the library's functions that client/cli uses, answered by the script. */
 #include <errno.h>
 #include <sherd/async.h>
+#include <sherd/config.h>
 #include <sherd/keeper.h>
 #include <sherd/users.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/base/conf_settings.h"
 #include "tests/fuzz/cli_world.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -417,6 +419,39 @@ int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], siz
                                    .ttl_ms = cli_world_byte()};
         snprintf(out[i].name, sizeof(out[i].name), i == 0 ? "default" : "ns%zu", i);
     }
+    return 0;
+}
+
+const char *sherd_config_name(size_t index)
+{
+    return index < SHERD_SETTINGS ? sherd_setting_name((enum sherd_setting_id)index) : NULL;
+}
+
+bool sherd_config_check(uint16_t node, const char *name, const char *value, char *why,
+                        size_t why_size)
+{
+    enum sherd_setting_id id = sherd_setting_find(name);
+    uint64_t number;
+
+    (void)node;
+    (void)snprintf(why, why_size, "'%.60s' cannot be set to that", name);
+    return id < SHERD_SETTINGS && (!value || sherd_setting_parse(id, value, &number) == 0);
+}
+
+int sherd_config_set(struct sherd_client *c, uint16_t node, const char *name, const char *value,
+                     enum sherd_outcome *outcome)
+{
+    SHERD_ASSERT(c != NULL && sherd_config_check(node, name, value, NULL, 0));
+    *outcome = cli_world_outcome();
+    return 0;
+}
+
+int sherd_config_get(struct sherd_client *c, uint16_t node, const char *name, uint64_t *value,
+                     enum sherd_outcome *outcome)
+{
+    SHERD_ASSERT(c != NULL && sherd_config_check(node, name, NULL, NULL, 0));
+    *value = sherd_setting_default(sherd_setting_find(name));
+    *outcome = cli_world_outcome();
     return 0;
 }
 
