@@ -37,7 +37,7 @@ static const struct rule requests[] = {
     [SHERD_GET_USERS] = {"GET_USERS",   SHERD_ROLE_READER, SERVER,    0},
  /* A batch of reads with long keys needs credit too. */
     [SHERD_RESERVE] = {"RESERVE",     SHERD_ROLE_READER, SERVER,    0},
- /* A report on a namespace of others is ignored (server/service/activity.h). */
+ /* A report on a namespace of others is ignored (server/service/usage/activity.h). */
     [SHERD_USAGE] = {"USAGE",       SHERD_ROLE_READER, SERVER,    0},
 
     [SHERD_PREPARE] = {"PREPARE",     SHERD_ROLE_WRITER, KEY_WRITE, 0},

@@ -13,11 +13,11 @@
 #include "server/node/counters.h"
 #include "server/node/local_clock.h"
 #include "server/node/metadata.h"
-#include "server/service/activity.h"
 #include "server/service/key_requests.h"
 #include "server/service/listing.h"
 #include "server/service/replies.h"
 #include "server/service/stats.h"
+#include "server/service/usage/activity.h"
 #include "server/upkeep/load.h"
 
 struct sherd_requests {

@@ -15,7 +15,7 @@
 #include "server/node/records.h"
 #include "server/node/stores.h"
 #include "server/node/work_queues.h"
-#include "server/service/activity.h"
+#include "server/service/usage/activity.h"
 #include "server/settings/effective.h"
 #include "server/upkeep/budget.h"
 #include "server/upkeep/scrub.h"

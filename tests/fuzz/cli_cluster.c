@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "client/base/conf_settings.h"
+#include "coord/base/limits.h"
 #include "tests/fuzz/cli_world.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -1,5 +1,5 @@
-/* The clients' reports: their decoder (coord/wire/usage.h), their sums (server/service/activity.h)
- * and the hot keys (server/service/hot_keys.h). */
+/* The clients' reports: their decoder (coord/wire/usage.h), their sums
+ * (server/service/usage/activity.h) and the hot keys (server/service/usage/hot_keys.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "server/service/activity.h"
+#include "server/service/usage/activity.h"
 
 #define LEN(array) (sizeof(array) / sizeof((array)[0]))
 

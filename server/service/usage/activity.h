@@ -3,11 +3,11 @@
  *
  * There is one place for each place in the map's list of namespaces, so the memory is bounded. The
  * figures of a namespace that was dropped are never shown again, and the next one resets them. */
-#ifndef SHERD_SERVER_SERVICE_ACTIVITY_H
-#define SHERD_SERVER_SERVICE_ACTIVITY_H
+#ifndef SHERD_SERVER_SERVICE_USAGE_ACTIVITY_H
+#define SHERD_SERVER_SERVICE_USAGE_ACTIVITY_H
 
 #include "server/access/rights.h"
-#include "server/service/hot_keys.h"
+#include "server/service/usage/hot_keys.h"
 
 struct sherd_namespace_activity {
     uint16_t id;

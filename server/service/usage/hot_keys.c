@@ -1,4 +1,4 @@
-#include "server/service/hot_keys.h"
+#include "server/service/usage/hot_keys.h"
 
 #include <stdbool.h>
 #include <string.h>

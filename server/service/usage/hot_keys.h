@@ -3,8 +3,8 @@
  * The table is bounded, and a new key replaces the coldest. Uses fade with a time constant of five
  * seconds. A key's first sample counts as one use, however many it stands for, so a key that was
  * drawn once by chance does not look hot. */
-#ifndef SHERD_SERVER_SERVICE_HOT_KEYS_H
-#define SHERD_SERVER_SERVICE_HOT_KEYS_H
+#ifndef SHERD_SERVER_SERVICE_USAGE_HOT_KEYS_H
+#define SHERD_SERVER_SERVICE_USAGE_HOT_KEYS_H
 
 #include "coord/wire/usage.h"
 

@@ -1,4 +1,4 @@
-#include "server/service/activity.h"
+#include "server/service/usage/activity.h"
 
 #include <string.h>
 
