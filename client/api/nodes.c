@@ -10,6 +10,8 @@
 #include "client/base/clock.h"
 #include "client/engine/engine.h"
 
+enum { STRANGER_US = 100000 }; /* between two requests that reach a wrong keeper */
+
 static bool is_change(const struct sherd_question *q)
 {
     return q->kind == SHERD_NAMESPACE || q->kind == SHERD_ACCEPT_LOSS ||
@@ -46,6 +48,12 @@ static void on_call_done(void *context, const struct sherd_answer *a)
         q->is_sent = false;
         return;
     }
+    /* That was the keeper of another cluster, so the engine goes on looking for ours. */
+    if (a->kind == SHERD_NACK && a->reason == SHERD_REASON_STRANGER && q->node == SHERD_KEEPER) {
+        q->again_us = sherd_clock_now_us() + STRANGER_US;
+        q->is_sent = false;
+        return;
+    }
     q->done = true;
     /* A refusal says nothing of an earlier attempt. */
     if (a->kind != q->want && q->outcome == SHERD_UNCERTAIN) return;
@@ -68,6 +76,7 @@ static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t e
     const struct sherd_map *map = sherd_engine_map(sherd_client_engine(c));
     struct sherd_request r = {.kind = q->kind, .body = q->body, .shard_frame = -1};
 
+    if (sherd_clock_now_us() < q->again_us) return -ENOTCONN;
     if (is_change(q)) {
         if (!map) return -ENOTCONN;
         r.since = map->cluster;
@@ -215,7 +224,7 @@ int sherd_accept_loss(struct sherd_client *c, enum sherd_outcome *outcome)
     struct sherd_question w = {.node = SHERD_KEEPER, .kind = SHERD_ACCEPT_LOSS, .want = SHERD_ACK};
     int rc = sherd_nodes_ask(c, &w, 1);
 
-    *outcome = w.reason == SHERD_REASON_STRANGER ? SHERD_NO_QUORUM : w.outcome;
+    *outcome = w.outcome;
     return rc;
 }
 

@@ -109,7 +109,7 @@ void cli_keeper_view_print(const struct cli_health *h)
            text_of(h->keeper, "endpoint"),
            cli_show_count(count, json_array_size(json_object_get(h->keeper, "candidates")),
                           "candidate"),
-           is_on_etcd(h->keeper) ? "etcd at" : "the folder", text_of(h->keeper, "place"));
+           is_on_etcd(h->keeper) ? "etcd, under" : "the folder", text_of(h->keeper, "place"));
 }
 
 /* Only warnings, because a cluster with a single keeper works as it was set up to. */

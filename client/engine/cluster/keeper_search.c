@@ -11,7 +11,9 @@
 enum {
     SILENT_US = 300000, /* a keeper that is connected has this long to answer */
     ASK_AGAIN_US = 100000,
-    GUESS_US = 1000000, /* how long the guess may take to connect */
+    HEAD_START_US = 100000, /* of a link that is being made, before the nodes are asked */
+    CONNECT_US = 3000000,   /* an endpoint that drops packets refuses no connection */
+    GUESS_US = 1000000,     /* how long the guess may take to connect */
 };
 
 /* An endpoint at which a node or a seed is known is not the keeper's. A link that cannot be made
@@ -53,15 +55,19 @@ void sherd_keeper_search_hear_node(struct sherd_keeper_search *s, const struct s
 
 static bool is_searching(const struct sherd_keeper_search *s, const struct sherd_peers *peers)
 {
+    const struct sherd_peer *keeper = peers->keeper;
+
     if (s->awaited_us == 0 || peers->now_us > s->needed_until_us) return false;
-    return !peers->keeper || peers->keeper->state != SHERD_PEER_READY ||
-           peers->now_us > s->awaited_us + SILENT_US;
+    if (!keeper) return true;
+    if (keeper->state == SHERD_PEER_READY) return peers->now_us > s->awaited_us + SILENT_US;
+    return keeper->tried || peers->now_us > s->awaited_us + HEAD_START_US;
 }
 
 static void follow(struct sherd_keeper_search *s, const struct sherd_keeper_search_env *env)
 {
     const struct sherd_peer *keeper = env->peers->keeper;
-    bool is_down = keeper && keeper->state == SHERD_PEER_DOWN && keeper->tried;
+    bool is_down = keeper && keeper->state == SHERD_PEER_DOWN &&
+                   (keeper->tried || env->peers->now_us > keeper->attempt_us + CONNECT_US);
 
     if (keeper && strcmp(keeper->endpoint, s->named) == 0) {
         if (!is_down) return;
