@@ -9,6 +9,7 @@ for hung in 3 4; do
     expect 0 env SHERD_SERVER="$(faulty "$SHERD_SERVER")" "$sherd" cluster start $hung --dir "$cluster"
 done
 keeper_waits 2000
+expect 0 sherd ns set default --min-shards 4 --timeout 30000 # or writes would need five nodes
 until_it_prints '6 of 6 shards held' sherd set key precious --timeout 30000
 echo hang >"$work/fault"
 status_says '"vacant":256,' --json
