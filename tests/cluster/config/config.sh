@@ -13,6 +13,7 @@ lives() { # SECONDS KEY [OPTION...]
     left=$(($(sed 's/.*"ttl_ms":\([0-9]*\).*/\1/' "$out") / 1000))
     [ $((left <= seconds && left > seconds - 60)) -eq 1 ] || fail "$1 lives for $left s"
 }
+one_key() { printf 'set a 1\ncommit\n' | sherd txn; }
 transaction() { printf 'set a 1\nset b 2\ncommit\n' | sherd txn; }
 
 cluster_up --nodes 3 --code 2+1 --store disk --max-memory 256M
@@ -59,6 +60,7 @@ exec 3>&-
 expect 3 wait $!
 file_says "$work/txn" enable_transactions
 expect 3 transaction;                    says enable_transactions
+expect 3 one_key;                        says enable_transactions
 expect 1 sherd get a
 
 echo '== settings outlast a restart, and reach a node that was down'
