@@ -321,6 +321,16 @@ static bool are_enabled(const struct sherd_engine *e)
     return sherd_map_setting(sherd_engine_map(e), SHERD_SETTING_ENABLE_TRANSACTIONS) != 0;
 }
 
+/* The servers refuse a transaction that writes among several keys. They hear of a change first, so
+ * it is left to them: this client's map may still say that transactions are off. */
+static bool is_disabled(const struct sherd_txn *t)
+{
+    if (are_enabled(sherd_client_engine(t->client))) return false;
+    for (uint16_t i = 0; t->keys.count > 1 && i < t->keys.count; i++)
+        if (t->keys.states[i].writes) return false;
+    return true;
+}
+
 /* Why nothing need be tried; SHERD_OK: it is to be. */
 static enum sherd_outcome refuse(const struct sherd_txn *t)
 {
@@ -328,7 +338,7 @@ static enum sherd_outcome refuse(const struct sherd_txn *t)
     enum sherd_outcome outcome = sherd_engine_map_outcome(e);
 
     if (outcome != SHERD_OK) return outcome;
-    if (!are_enabled(e)) return SHERD_DISABLED;
+    if (is_disabled(t)) return SHERD_DISABLED;
     if (sherd_txn_deadline_has_passed(&t->deadline)) return SHERD_TIMEOUT;
     return t->is_contradictory ? SHERD_CONFLICT : SHERD_OK;
 }
