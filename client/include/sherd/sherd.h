@@ -167,7 +167,7 @@ struct sherd_op {
      * of them. */
     bool coalesce;
     int64_t delta;
-    uint64_t ttl_ms; /* writes: 0: as the namespace says (`default`: never expires); INCREMENT,
+    uint64_t ttl_ms; /* writes: 0: as the namespace or else default_ttl says; INCREMENT,
                         APPEND, PREPEND: as before. UINT64_MAX: never expires */
     /* Writes: if not 0, the expiry by sherd_now_ms(), in place of ttl_ms. UINT64_MAX: never. If it
      * has passed, the write deletes the value. */
@@ -331,10 +331,10 @@ struct sherd_txn;
 enum {
     SHERD_TXN_KEYS_MAX = 256,
     SHERD_TXN_BYTES_MAX = 64 << 20, /* of keys and values */
-    SHERD_TXN_WITHIN_MS = 30000,
+    SHERD_TXN_WITHIN_MS = 30000,    /* the default of the setting transaction_timeout */
 };
 
-/* It must be committed within `within_ms` (0: SHERD_TXN_WITHIN_MS); later reads from the cluster
+/* It must be committed within `within_ms` (0: transaction_timeout); later reads from the cluster
  * end with TIMEOUT. Each step also has only the client's timeout; but to send the values of several
  * keys a commit has 250 ms more for each MiB, and may tell of an outage so much later. With less
  * than 100 Mbit/s to itself, one of tens of MB can end with CONFLICT though there is no rival
@@ -569,7 +569,7 @@ struct sherd_ns {
     bool shed_parity; /* of a cache: parity shards of values go, the coldest first, before any value
                        */
     uint32_t value_max;        /* largest value, in bytes; 0: SHERD_LARGE_MAX */
-    uint64_t ttl_ms;           /* of what is written without one; 0: it never expires */
+    uint64_t ttl_ms;           /* of what is written without one; 0: default_ttl counts */
     uint16_t partitions, lost; /* only told, by sherd_ns_list(); how many of them are lost */
     enum sherd_ns_tier tier;   /* stays as it is */
     /* A write is acknowledged only when so many nodes hold it, from k to k + m; else it ends with
