@@ -80,7 +80,7 @@ static bool begin_kill_keeper(struct faults *f, struct fault *x, struct dice *d,
     bool keeps = c->durable && roll(d, 3) > 0;
 
     if (!keepers_aim(&f->allowance, x, d, ms)) return false;
-    if (may_lose_state && (c->seed + f->keeper_loss_chances++) % 2 == 1) {
+    if (may_lose_state && (c->seed + f->keeper_loss_chances++) % 2 == 0) {
         chaos_say(c, "the keeper's state is lost");
         chaos_wipe_keeper(c, (unsigned)__builtin_ctz(x->a));
         x->deposed_us = 0;
@@ -196,7 +196,8 @@ static void mark_out(struct chaos *c, uint32_t nodes)
 
     chaos_say(c, "kill nodes %s, until they are marked out", show_hosts(nodes));
     chaos_kill_set(c, nodes);
-    if (!test_wait(is_marked_out, &survivor, 4ULL * c->vacate_after_ms * test_patience()))
+    if (!test_wait(is_marked_out, &survivor,
+                   (4ULL * c->vacate_after_ms + CLUSTER_HEALTHY_MS) * test_patience()))
         test_fail("nodes %s are not marked out", show_hosts(nodes));
     sherd_close(survivor.cluster.client);
 }

@@ -16,7 +16,7 @@
  * Clients' clocks are off by days.
  *
  * Step i draws from (seed, i) alone, and every other one prefers a kind that has not come yet, so
- * that three minutes see all; a step that is not allowed at that moment is left out, so two
+ * that four minutes see all; a step that is not allowed at that moment is left out, so two
  * runs of one seed try the same steps, but need not carry out the same ones. */
 #ifndef SHERD_TESTS_CHAOS_FAULTS_H
 #define SHERD_TESTS_CHAOS_FAULTS_H

@@ -26,6 +26,6 @@ capture --security none --minutes 0.1
 plain_bytes=$bytes
 
 echo '== with keys'
-capture --security keys --minutes "${1:-3}" --seed 4
+capture --security keys --minutes "${1:-4}" --seed 4
 [ "$bytes" -gt "$plain_bytes" ] || fail "too little was captured"
 [ $((keys + values)) -eq 0 ] || fail "keys or values can be read on the network"

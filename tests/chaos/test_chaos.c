@@ -36,7 +36,7 @@ enum {
     READ_MS = 10000,
     RECORDS_MS = 30000, /* until those of transactions whose client died are gone */
     CHECK_MS = 1800000,
-    FULL_MINUTES = 3, /* from here on, its figures must be within bounds */
+    FULL_MINUTES = 4, /* from here on, its figures must be within bounds */
     GAP_MAX_S = 45,   /* without a success: a pause for a loss of m, the loss, what comes on top */
     LONG_MINUTES = 5, /* longer runs have slower clients: the whole history is kept */
 };

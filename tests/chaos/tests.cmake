@@ -8,7 +8,7 @@ target_compile_definitions(test_cluster_chaos PRIVATE
 add_dependencies(test_cluster_chaos check_history)
 
 set(chaos LONG BUSY TIMEOUT 900 COMMAND test_cluster_chaos)
-sherd_add_command(cluster.chaos ${chaos} --minutes 3 --seed 1)
+sherd_add_command(cluster.chaos ${chaos} --minutes 4 --seed 1)
 sherd_add_command(cluster.chaos.etcd ${chaos} --minutes 5 --seed 2 --lease etcd)
 sherd_add_command(cluster.chaos.lmdb ${chaos} --minutes 5 --seed 4 --store lmdb)
 sherd_add_command(cluster.chaos.transactions ${chaos} --minutes 5 --seed 5 --tellers 6)
