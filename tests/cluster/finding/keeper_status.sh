@@ -1,6 +1,7 @@
 #!/bin/sh
 # The commands that need the keeper work with a credential alone, and `status` says where the keeper
 # is, whether it can fail over, and why there is none.
+# shellcheck disable=SC2119 # stop_servers needs no argument
 . tests/cluster/harness/lib.sh
 . tests/cluster/harness/etcd.sh
 
