@@ -29,7 +29,8 @@ static void pair_fini(struct pair *pair)
     if (pair->key != NULL) gnutls_x509_privkey_deinit(pair->key);
 }
 
-/* Makes a key and an unsigned certificate for it. The caller finishes *pair in every case. */
+/* Makes a key and an unsigned certificate for it. The caller finishes *pair in every case.
+ * It has no common name, because etcd's JSON gateway refuses one once etcd has users. */
 static bool pair_init(struct pair *pair, const char *name)
 {
     uint8_t serial[SERIAL_SIZE], id[KEY_ID_SIZE];
@@ -47,7 +48,7 @@ static bool pair_init(struct pair *pair, const char *name)
            gnutls_x509_crt_set_serial(c, serial, sizeof(serial)) >= 0 &&
            gnutls_x509_crt_set_activation_time(c, time(NULL) - CLOCK_SKEW_S) >= 0 &&
            gnutls_x509_crt_set_expiration_time(c, (time_t)-1) >= 0 &&
-           gnutls_x509_crt_set_dn_by_oid(c, GNUTLS_OID_X520_COMMON_NAME, 0, name,
+           gnutls_x509_crt_set_dn_by_oid(c, GNUTLS_OID_X520_ORGANIZATION_NAME, 0, name,
                                          (unsigned)strlen(name)) >= 0 &&
            gnutls_x509_crt_get_key_id(c, 0, id, &id_size) >= 0 &&
            gnutls_x509_crt_set_subject_key_id(c, id, id_size) >= 0;

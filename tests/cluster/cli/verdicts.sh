@@ -8,7 +8,7 @@ bench() { timeout 60 "$SHERD_BUILD/bench/sherd-bench" "$@" --dir "$cluster" --re
 impatient_cluster_up() {
     cluster_down
     rm -rf "$work/cluster"
-    cluster_up --store lmdb "$@"
+    cluster_up --one-keeper --store lmdb "$@"
     echo 'vacate_after_ms = 1000' >>"$cluster/node-0.conf"
     expect 0 sherd cluster kill 0 --dir "$cluster"
     expect 0 sherd cluster start 0 --dir "$cluster"

@@ -225,6 +225,7 @@ replace_node() {
 }
 
 keeper_node() {
+    # shellcheck disable=SC2016 # for the inner shell
     until_it_works sh -c '"$0" status --json | python3 -c "$1"' "$sherd" \
         'import json, sys; print(json.load(sys.stdin)["keeper"]["node"])'
     cat "$out"
