@@ -21,4 +21,4 @@ add_executable(test_cli_memory
 target_include_directories(test_cli_memory PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(test_cli_memory PRIVATE
   sherd_flags sherd sherd_ecc PkgConfig::ZMQ PkgConfig::BSD PkgConfig::CZMQ PkgConfig::SODIUM
-  PkgConfig::CONFUSE PkgConfig::JANSSON PkgConfig::MD Threads::Threads ${wrap_options})
+  PkgConfig::CONFUSE PkgConfig::GNUTLS PkgConfig::JANSSON PkgConfig::MD Threads::Threads ${wrap_options})
