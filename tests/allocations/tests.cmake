@@ -19,6 +19,5 @@ sherd_add_script(lint wrapped ARGS tests/allocations/wrapped.txt
 add_executable(test_cli_memory
   $<TARGET_OBJECTS:sherd_cli> allocations/cli_fault.c allocations/text_fault.c support/alloc_fault.c)
 target_include_directories(test_cli_memory PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(test_cli_memory PRIVATE
-  sherd_flags sherd sherd_ecc PkgConfig::ZMQ PkgConfig::BSD PkgConfig::CZMQ PkgConfig::SODIUM
-  PkgConfig::CONFUSE PkgConfig::GNUTLS PkgConfig::JANSSON PkgConfig::MD Threads::Threads ${wrap_options})
+get_target_property(cli_libraries sherd_cli LINK_LIBRARIES)
+target_link_libraries(test_cli_memory PRIVATE ${cli_libraries} ${wrap_options})
