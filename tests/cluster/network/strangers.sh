@@ -32,7 +32,8 @@ done
 echo '== its keeper takes no orders'
 expect 0 sherd ns create orders --conf "$other"
 { grep '^keeper ' "$other"; grep -v '^keeper ' "$SHERD_CONF"; } >"$work/mixed.conf"
-expect 5 sherd ns drop orders --conf "$work/mixed.conf"; says "this cluster's keeper does not answer"
+expect 0 sherd ns drop orders --conf "$work/mixed.conf" --timeout 60s # the nodes name our keeper
+expect 2 sherd ns show orders
 expect 0 sherd ns show orders --conf "$other"
 
 kill "$server"
