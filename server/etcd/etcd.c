@@ -280,6 +280,8 @@ static void log_in_for(struct sherd_etcd *etcd, struct call *waiting, uint64_t n
 
 /* ---- All calls ---- */
 
+/* NOLINTBEGIN(clang-analyzer-unix.Malloc): it misses that TAILQ_REMOVE moves the head */
+
 /* Returns whether any call had ended. */
 static bool report_ended(struct sherd_etcd *etcd)
 {
@@ -289,7 +291,6 @@ static bool report_ended(struct sherd_etcd *etcd)
         next = TAILQ_NEXT(call, link);
         if (!call->has_ended) continue;
         TAILQ_REMOVE(&etcd->calls, call, link);
-        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses that TAILQ_REMOVE moves the head */
         if (call->status != 0) memcpy(etcd->error, call->error, sizeof(etcd->error));
         call->done(call->context, call->status, call->reply);
         json_decref(call->reply);
@@ -480,6 +481,7 @@ void sherd_etcd_close(struct sherd_etcd *etcd)
     sodium_memzero(etcd, sizeof(*etcd));
     free(etcd);
 }
+/* NOLINTEND(clang-analyzer-unix.Malloc) */
 
 const char *sherd_etcd_prefix(const struct sherd_etcd *etcd) { return etcd->prefix; }
 

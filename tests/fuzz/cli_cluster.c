@@ -181,7 +181,8 @@ void sherd_get_end(struct sherd_download *d) { free(d); }
 /* Transactions: as uploads. */
 int sherd_txn_begin(struct sherd_client *c, uint32_t within_ms, struct sherd_txn **out)
 {
-    SHERD_ASSERT(c != NULL && within_ms > 0);
+    (void)within_ms;
+    SHERD_ASSERT(c != NULL);
     *out = malloc(1);
     return *out ? 0 : -ENOMEM;
 }

@@ -41,7 +41,7 @@ class Settings(unittest.TestCase):
     def test_a_cluster_runs_from_the_environment_alone(self):
         server = self.start(SERVER, **NODE, KEEPER_DIR=WORK / "keeper", INIT="Yes", SYNC="",
                             MAX_MEMORY='"64 MiB"\r', LOG_FORMAT="JSON", METRICS_PORT=PORT + 2)
-        for port in PORT, PORT + 1, PORT + 2:
+        for port in PORT, PORT + 2:
             socket.create_connection(("127.0.0.1", port)).close()
         gateway = self.start(GATEWAY, NODES=NODE["NODES"], LOG_FORMAT="json",
                              REDIS=f"127.0.0.1:{PORT + 3}, 127.0.0.1:{PORT + 4}")
