@@ -374,14 +374,18 @@ int sherd_etcd_call(struct sherd_etcd *etcd, struct sherd_etcd_request request, 
 static bool is_on_this_machine(const struct sherd_etcd_url *url)
 {
     char host[SHERD_ENDPOINT_BYTES_MAX], address[SHERD_CONF_ADDRESS_BYTES_MAX];
-    struct sockaddr_in v4 = {.sin_family = AF_INET};
-    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
+    union {
+        struct sockaddr any;
+        struct sockaddr_in v4;
+        struct sockaddr_in6 v6;
+    } to = {.v6 = {0}};
 
     snprintf(host, sizeof(host), "%.*s", (int)(strrchr(url->address, ':') - url->address),
              url->address);
     if (sherd_conf_parse_address(host, address) != 0) return false;
-    if (inet_pton(AF_INET, address, &v4.sin_addr) == 1) return sherd_is_loopback((void *)&v4);
-    return inet_pton(AF_INET6, address, &v6.sin6_addr) == 1 && sherd_is_loopback((void *)&v6);
+    if (inet_pton(AF_INET, address, &to.v4.sin_addr) == 1) to.any.sa_family = AF_INET;
+    if (inet_pton(AF_INET6, address, &to.v6.sin6_addr) == 1) to.any.sa_family = AF_INET6;
+    return sherd_is_loopback(&to.any);
 }
 
 static bool is_readable(const char *setting, const char *path)
