@@ -199,6 +199,13 @@ static void on_get_map(struct sherd_keeper_server *s, const struct sherd_request
 
 static void on_stats(struct sherd_keeper_server *s, const struct sherd_request *r)
 {
+    const struct sherd_map *map = s->authority->membership.map;
+
+    if (r->since != 0 && map->version != 0 && r->since != map->cluster) {
+        refuse(s, r, SHERD_REASON_STRANGER);
+        return;
+    }
+
     char *text = sherd_keeper_stats(s);
 
     answer(s, r, SHERD_STATS_ARE, (struct sherd_bytes){text, text ? strlen(text) : 0});

@@ -32,6 +32,8 @@ done
 echo '== its keeper takes no orders'
 expect 0 sherd ns create orders --conf "$other"
 { grep '^keeper ' "$other"; grep -v '^keeper ' "$SHERD_CONF"; } >"$work/mixed.conf"
+expect 5 sherd status --conf "$work/mixed.conf" --timeout 2s # node 2 is down
+! grep -F 'tcp://127.0.0.2:' "$out" || fail "status believes the other cluster's keeper"
 expect 0 sherd ns drop orders --conf "$work/mixed.conf" --timeout 60s # the nodes name our keeper
 expect 2 sherd ns show orders
 expect 0 sherd ns show orders --conf "$other"
