@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <sherd/config.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "client/api/client.h"
 #include "client/api/nodes.h"
@@ -126,34 +125,6 @@ static int make_change(struct sherd_client *c, const struct sherd_setting_change
     return rc;
 }
 
-/* A PONG names the map that its node follows. */
-static int await_nodes(struct sherd_client *c, uint64_t end_us)
-{
-    struct sherd_engine *e = sherd_client_engine(c);
-    uint64_t version = sherd_engine_map(e)->version;
-    uint16_t node_count = sherd_engine_map(e)->node_count;
-    struct sherd_question *pings = calloc(node_count, sizeof(*pings));
-    size_t count = 0;
-    int rc = 0;
-
-    if (!pings) return -ENOMEM;
-    for (; count < node_count; count++)
-        pings[count].node = (uint16_t)count;
-    while (rc >= 0 && count > 0 && sherd_clock_now_us() < end_us) {
-        size_t behind = 0;
-
-        for (size_t i = 0; i < count; i++)
-            if (pings[i].map_version < version && sherd_engine_is_reachable(e, pings[i].node))
-                pings[behind++] = (struct sherd_question){
-                    .node = pings[i].node, .kind = SHERD_PING, .want = SHERD_PONG};
-        count = behind;
-        if (count > 0) rc = sherd_engine_poll(e, SHERD_POLL_MS);
-        if (rc >= 0) rc = sherd_nodes_ask(c, pings, count);
-    }
-    free(pings);
-    return rc;
-}
-
 int sherd_config_set(struct sherd_client *c, uint16_t node, const char *name, const char *value,
                      enum sherd_outcome *outcome)
 {
@@ -163,7 +134,7 @@ int sherd_config_set(struct sherd_client *c, uint16_t node, const char *name, co
     if (!describe(node, name, value, &change, NULL, 0)) return -EINVAL;
 
     int rc = make_change(c, &change, end_us, outcome);
-    if (rc >= 0 && *outcome == SHERD_OK) rc = await_nodes(c, end_us);
+    if (rc >= 0 && *outcome == SHERD_OK) rc = sherd_nodes_await_map(c, end_us);
     return rc < 0 ? rc : 0;
 }
 

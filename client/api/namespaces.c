@@ -1,6 +1,7 @@
 /* namespaces.c - what namespaces there are, and changes of them: the keeper makes these. */
 #include <bsd/string.h>
 #include <errno.h>
+#include <sys/param.h>
 
 #include "client/api/client.h"
 #include "client/api/nodes.h"
@@ -23,7 +24,10 @@ _Static_assert((int)SHERD_NS_COMPRESS == (int)SHERD_RULE_COMPRESS &&
                "rules have the same bits");
 _Static_assert((int)SHERD_NS_NAME_SIZE == (int)SHERD_NAMESPACE_BYTES_MAX, "names are as long");
 
-enum { REPEAT_US = 300000 }; /* how often a change is sent while no map shows it */
+enum {
+    REPEAT_US = 300000,  /* how often a change is sent while no map shows it */
+    SPREAD_US = 1000000, /* how long a change that is made waits for slow nodes */
+};
 
 static bool have_disks(const struct sherd_map *map)
 {
@@ -220,6 +224,9 @@ static int change(struct sherd_client *c, const struct sherd_namespace_change *w
         sherd_engine_refresh(e);
         rc = sherd_engine_poll(e, SHERD_POLL_MS);
     }
+    /* The change is made, whatever comes of this. */
+    if (rc >= 0 && *outcome == SHERD_OK)
+        sherd_nodes_await_map(c, MIN(p.end_us, sherd_clock_now_us() + SPREAD_US));
     return rc < 0 ? rc : 0;
 }
 

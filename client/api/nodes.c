@@ -77,9 +77,9 @@ static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t e
     struct sherd_request r = {.kind = q->kind, .body = q->body, .shard_frame = -1};
 
     if (sherd_clock_now_us() < q->again_us) return -ENOTCONN;
+    if (map && q->node == SHERD_KEEPER) r.since = map->cluster;
     if (is_change(q)) {
         if (!map) return -ENOTCONN;
-        r.since = map->cluster;
         r.epoch = (uint32_t)(q->for_map != 0 ? q->for_map : map->version);
         q->map_version = r.epoch;
     }
@@ -171,6 +171,34 @@ int sherd_nodes_ask(struct sherd_client *c, struct sherd_question *list, size_t 
     uint64_t end_us = sherd_clock_now_us() + sherd_client_timeout_ms(c) * UINT64_C(1000);
 
     return sherd_nodes_ask_until(c, list, count, end_us);
+}
+
+/* A PONG names the map that its node follows. */
+int sherd_nodes_await_map(struct sherd_client *c, uint64_t end_us)
+{
+    struct sherd_engine *e = sherd_client_engine(c);
+    uint64_t version = sherd_engine_map(e)->version;
+    uint16_t node_count = sherd_engine_map(e)->node_count;
+    struct sherd_question *pings = calloc(node_count, sizeof(*pings));
+    size_t count = 0;
+    int rc = 0;
+
+    if (!pings) return -ENOMEM;
+    for (; count < node_count; count++)
+        pings[count].node = (uint16_t)count;
+    while (rc >= 0 && count > 0 && sherd_clock_now_us() < end_us) {
+        size_t behind = 0;
+
+        for (size_t i = 0; i < count; i++)
+            if (pings[i].map_version < version && sherd_engine_is_reachable(e, pings[i].node))
+                pings[behind++] = (struct sherd_question){
+                    .node = pings[i].node, .kind = SHERD_PING, .want = SHERD_PONG};
+        count = behind;
+        if (count > 0) rc = sherd_engine_poll(e, SHERD_POLL_MS);
+        if (rc >= 0) rc = sherd_nodes_ask_until(c, pings, count, end_us);
+    }
+    free(pings);
+    return rc;
 }
 
 static struct sherd_question stats_of(uint16_t node)

@@ -31,6 +31,10 @@ int sherd_nodes_ask(struct sherd_client *c, struct sherd_question *list, size_t 
 int sherd_nodes_ask_until(struct sherd_client *c, struct sherd_question *list, size_t count,
                           uint64_t end_us);
 
+/* Waits until the reachable nodes follow the client's map, which it must have, so that a new client
+ * gets no older one. It gives up silently at `end_us`. 0, or negative errno. */
+int sherd_nodes_await_map(struct sherd_client *c, uint64_t end_us);
+
 /* Whether more of the nodes' endpoints lead to servers of another cluster than to reachable servers
  * of this one. The client must have a map. */
 bool sherd_nodes_are_mostly_foreign(const struct sherd_client *c);
