@@ -256,11 +256,18 @@ static void follow_file(struct sherd_candidate *c)
 
 static void log_problem(struct sherd_candidate *c, const char *problem)
 {
-    uint64_t quiet_ms = c->lookout.prospect == SHERD_PROSPECT_EMPTY ? FOUNDER_MS : QUIET_MS;
+    bool is_empty = c->lookout.prospect == SHERD_PROSPECT_EMPTY;
+    uint64_t quiet_ms = is_empty ? FOUNDER_MS : QUIET_MS;
 
     if (!problem[0]) c->untroubled_ms = now_ms();
     if (problem[0] && now_ms() < c->untroubled_ms + quiet_ms) return;
-    if (problem[0] && strcmp(problem, c->logged) != 0) log_error("keeper: %s", problem);
+    if (problem[0] && strcmp(problem, c->logged) != 0) {
+        /* A node that knows no cluster may just have started before the one that has --init. */
+        if (is_empty && c->lookout.cluster == 0)
+            log_warn("keeper: %s", problem);
+        else
+            log_error("keeper: %s", problem);
+    }
     strlcpy(c->logged, problem, sizeof(c->logged));
 }
 
