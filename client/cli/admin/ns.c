@@ -71,16 +71,26 @@ static json_t *json_of(const struct sherd_ns *ns)
                      "quota_bytes", (json_int_t)ns->quota_bytes);
 }
 
-static void print_row(const struct sherd_ns *ns)
+/* What namespaces without an expiry of their own follow. The session must have a map. */
+static uint64_t read_default_ttl_ms(struct cli_session *s)
+{
+    enum sherd_outcome outcome = SHERD_OK;
+    uint64_t ttl_ms = 0;
+    int rc = sherd_config_get(s->client, SHERD_CONFIG_CLUSTER, "default_ttl", &ttl_ms, &outcome);
+
+    return rc == 0 && outcome == SHERD_OK ? ttl_ms : 0;
+}
+
+static void print_row(const struct sherd_ns *ns, uint64_t default_ttl_ms)
 {
     char size[CLI_SIZE_TEXT], code[8], ttl[24] = "never", kind[24] = "store";
     char quota[CLI_SIZE_TEXT], shards[8] = "-";
     bool is_raft = ns->engine == SHERD_NS_RAFT;
+    uint64_t ttl_ms = ns->ttl_ms != 0 ? ns->ttl_ms : default_ttl_ms;
 
     snprintf(code, sizeof(code), "%u+%u", ns->k, ns->m);
     if (!is_raft) snprintf(shards, sizeof(shards), "%u", ns->shards_needed);
-    if (ns->ttl_ms != 0)
-        snprintf(ttl, sizeof(ttl), "%llu s", (unsigned long long)(ns->ttl_ms / MS));
+    if (ttl_ms != 0) snprintf(ttl, sizeof(ttl), "%llu s", (unsigned long long)(ttl_ms / MS));
     if (ns->kind == SHERD_NS_CACHE)
         snprintf(kind, sizeof(kind), "cache, %s%s", policies[ns->evict],
                  ns->shed_parity ? ", sheds" : "");
@@ -96,11 +106,11 @@ static void print_head(void)
          "expires    tier    min shards  quota");
 }
 
-static int show(const struct cli *cli, const struct sherd_ns *ns)
+static int show(const struct cli *cli, struct cli_session *s, const struct sherd_ns *ns)
 {
     if (cli->options.json) return cli_print_json(json_of(ns));
     print_head();
-    print_row(ns);
+    print_row(ns, read_default_ttl_ms(s));
     return CLI_OK;
 }
 
@@ -113,6 +123,9 @@ static int run_list(struct cli *cli)
 
     if (code != 0) return code;
     code = read_all(cli, &session, all, &count);
+
+    uint64_t default_ttl_ms = code == 0 ? read_default_ttl_ms(&session) : 0;
+
     cli_session_close(&session);
     if (code != 0) return code;
     if (cli->options.json) {
@@ -123,7 +136,7 @@ static int run_list(struct cli *cli)
     }
     print_head();
     for (size_t i = 0; i < count; i++)
-        print_row(&all[i]);
+        print_row(&all[i], default_ttl_ms);
     return CLI_OK;
 }
 
@@ -135,7 +148,7 @@ static int run_show(struct cli *cli)
 
     if (code != 0) return code;
     code = find(cli, &session, &ns);
-    if (code == 0) code = show(cli, &ns);
+    if (code == 0) code = show(cli, &session, &ns);
     cli_session_close(&session);
     return code;
 }
@@ -352,7 +365,7 @@ static int run_create(struct cli *cli)
     if (code == 0) code = choose(cli, &ns);
     if (code == 0) code = change(cli, &session, &ns);
     if (code == 0) code = find(cli, &session, &ns); /* with what the defaults stand for */
-    if (code == 0) code = show(cli, &ns);
+    if (code == 0) code = show(cli, &session, &ns);
     cli_session_close(&session);
     return code;
 }
@@ -371,7 +384,7 @@ static int run_set(struct cli *cli)
     if (code == 0) code = choose(cli, &ns);
     if (code == 0) code = change(cli, &session, &ns);
     if (code == 0) code = find(cli, &session, &ns); /* with what others have changed meanwhile */
-    if (code == 0) code = show(cli, &ns);
+    if (code == 0) code = show(cli, &session, &ns);
     cli_session_close(&session);
     return code;
 }

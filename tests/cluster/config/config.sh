@@ -43,6 +43,7 @@ echo '== default_ttl is for writes and namespaces without a TTL of their own'
 expect 0 sherd config set replication_factor 3
 expect 0 sherd ns create copies --default-ttl 100; prints '1+2'
 expect 0 sherd config set default_ttl 5000
+expect 0 sherd ns show default;          prints ' 5000 s '
 expect 0 sherd set plain v;              lives 5000 plain
 expect 0 sherd -n copies set own v;      lives 100 own -n copies
 expect 0 sherd set lasting v --ttl 0;    expect 0 sherd ttl lasting --json; prints '"ttl_ms":null'
