@@ -327,7 +327,7 @@ static void lose_keeper(struct life *l)
 
 void life_prepare(struct life *l)
 {
-    if (l->phase == LIFE_store || l->phase == LIFE_start) return;
+    if (l->phase == LIFE_store || l->phase == LIFE_parts || l->phase == LIFE_start) return;
     act_start(l);
     if (l->phase == LIFE_open || l->phase == LIFE_set || l->phase == LIFE_sweep || l->failed)
         return;
@@ -347,6 +347,7 @@ void life_act(struct life *l)
 {
     switch (l->phase) {
     case LIFE_store: life_store(l); break;
+    case LIFE_parts: life_parts(l); break;
     case LIFE_start: act_start(l); break;
     case LIFE_open: act_open(l); break;
     case LIFE_set: set_all(l); break;
@@ -377,7 +378,8 @@ void life_check_keys(struct life *l)
 
 void life_check(struct life *l)
 {
-    if (l->phase == LIFE_store || l->phase == LIFE_close || l->failed) return;
+    if (l->phase == LIFE_store || l->phase == LIFE_parts || l->phase == LIFE_close || l->failed)
+        return;
     if (!open_everything(l)) return;
     get_all(l);
     life_set(l, &l->keys[0]);

@@ -15,6 +15,7 @@
 /* X(name, code's k, m, what is armed) */
 #define LIFE_PHASE_MAP(X)                                                                   \
     X(store, 2, 1, "stores by themselves: values expire, a table shrinks; one is reopened") \
+    X(parts, 2, 1, "modules by themselves: files, counts, reloading, etcd's client")        \
     X(start, 2, 1, "configuration, three servers, keeper, client, until all is healthy")    \
     X(open, 2, 1, "a client by configuration file, another by seeds, its first operations") \
     X(set, 2, 1, "values of all sizes, and 24 at once")                                     \
@@ -107,6 +108,9 @@ void life_until_done(struct life *l, const char *what,
 void life_cache(struct life *l);
 /* A client that knows the keeper: no configuration names its socket. */
 int life_open_admin(const struct life *l, struct sherd_client **out);
+
+/* life_parts.c */
+void life_parts(struct life *l);
 
 /* life_store.c */
 void life_store(struct life *l);

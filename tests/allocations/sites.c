@@ -81,3 +81,36 @@ size_t sites_list(uintptr_t *out, size_t max)
     if (pipe) pclose(pipe);
     return count;
 }
+
+/* `line` is `name` without the line number. */
+static bool is_named_by(const char *name, const char *line)
+{
+    size_t path_size = strcspn(name, ":");
+
+    return strncmp(name, line, path_size) == 0 && strcmp(strchr(name, ' '), line + path_size) == 0;
+}
+
+bool sites_mark_exempt(const uintptr_t *sites, size_t count, bool *is_exempt)
+{
+    char(*names)[SITE_NAME_SIZE] = calloc(count + 1, sizeof(*names));
+    FILE *file = names ? fopen(EXEMPT_PATH, "re") : NULL;
+    char line[LINE_SIZE];
+    bool is_good = file != NULL;
+
+    if (!file) perror(EXEMPT_PATH);
+    for (size_t i = 0; file && i < count; i++)
+        sites_name(sites[i], names[i]);
+    while (file && fgets(line, sizeof(line), file)) {
+        bool is_used = false;
+
+        line[strcspn(line, "\r\n")] = '\0';
+        if (line[0] == '#' || line[0] == '\0') continue;
+        for (size_t i = 0; i < count; i++)
+            if (is_named_by(names[i], line)) is_used = is_exempt[i] = true;
+        if (!is_used) printf("exempt.txt names no allocation: %s\n", line);
+        is_good = is_good && is_used;
+    }
+    if (file) fclose(file);
+    free(names);
+    return is_good;
+}

@@ -3,6 +3,7 @@
 #ifndef SHERD_TESTS_SITES_H
 #define SHERD_TESTS_SITES_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -13,5 +14,9 @@ size_t sites_list(uintptr_t *out, size_t max);
 
 /* "client/engine/maps.c:21 sherd_map_ref_decode" */
 void sites_name(uintptr_t at, char out[SITE_NAME_SIZE]);
+
+/* Sets is_exempt[i] for each of the sites that exempt.txt names. Returns false, and prints why, if
+ * that file cannot be read or has a line that names none of them. */
+bool sites_mark_exempt(const uintptr_t *sites, size_t count, bool *is_exempt);
 
 #endif

@@ -14,7 +14,7 @@
  * A life mostly waits: six are lived at a time for each of JOBS (2 unless set).
  *
  * Prints, by phase: sites and calls met, lives, what became of the operations; then each site of
- * the product that no phase has met. */
+ * the product that no phase has met. Such a site fails the test unless exempt.txt lists it. */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -362,17 +362,22 @@ static unsigned report_sites(void)
 {
     uintptr_t all[ALLOC_SITES_MAX];
     size_t count = sites_list(all, ALLOC_SITES_MAX);
-    unsigned missed = 0;
+    bool is_exempt[ALLOC_SITES_MAX] = {false};
+    bool is_list_good = sites_mark_exempt(all, count, is_exempt);
+    unsigned missed = 0, exempt = 0;
     char name[SITE_NAME_SIZE];
 
     for (size_t i = 0; i < count; i++) {
         if (was_met(all[i])) continue;
         sites_name(all[i], name);
-        printf("never failed: %lx %s\n", (unsigned long)all[i], name);
-        missed++;
+        printf("%s: %lx %s\n", is_exempt[i] ? "exempt" : "never failed", (unsigned long)all[i],
+               name);
+        exempt += is_exempt[i];
+        missed += !is_exempt[i];
     }
-    printf("%zu sites in the product, %zu made to fail\n", count, count - missed);
-    return count == 0 ? 1 : missed;
+    printf("%zu sites in the product, %zu made to fail, %u exempt\n", count,
+           count - missed - exempt, exempt);
+    return count == 0 || !is_list_good ? 1 : missed;
 }
 
 static int report(int only)

@@ -1,13 +1,16 @@
-# allocations: every allocation of sherd's own code fails once. lint.wrapped shows that none is missed.
+# allocations: every allocation of sherd's own code fails once, except those of exempt.txt.
+# lint.wrapped shows that no allocating function is missed.
 file(STRINGS allocations/wrapped.txt wrapped)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS allocations/wrapped.txt)
 list(TRANSFORM wrapped PREPEND -Wl,--wrap= OUTPUT_VARIABLE wrap_options)
 add_executable(test_allocations
   allocations/test_allocations.c allocations/life.c allocations/life_cache.c
-  allocations/life_large.c allocations/life_users.c
+  allocations/life_large.c allocations/life_parts.c allocations/life_users.c
   allocations/life_model.c allocations/life_store.c allocations/life_transaction.c allocations/life_watch.c
   allocations/sites.c allocations/text_fault.c support/alloc_fault.c support/nodes.c)
 target_include_directories(test_allocations PRIVATE ${PROJECT_SOURCE_DIR})
+target_compile_definitions(test_allocations PRIVATE
+  EXEMPT_PATH="${CMAKE_CURRENT_LIST_DIR}/exempt.txt")
 target_link_libraries(test_allocations PRIVATE
   sherd_flags sherd_server_core PkgConfig::JANSSON PkgConfig::BSD ${wrap_options})
 sherd_add_command(cluster.allocations LONG BUSY SECONDS 38 TIMEOUT 600 COMMAND test_allocations)
