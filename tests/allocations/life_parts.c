@@ -59,7 +59,7 @@ static int copy_configuration(struct life *l)
     static const struct sherd_arguments none;
     static struct sherd_conf_node node;
     static const struct sherd_conf conf = {.nodes = &node, .node_count = 1};
-    struct sherd_conf copy;
+    struct sherd_conf copy = {0};
     int rc = sherd_reload_start(&none, &conf);
 
     if (rc == 0) rc = sherd_reload_copy(&copy);
