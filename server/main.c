@@ -143,7 +143,9 @@ static int serve(const struct sherd_conf *conf, const struct sherd_credential *c
 
     access.credential = credential;
     sherd_accept_init(conf, &access);
-    rc = strcmp(conf->store, "lmdb") == 0 ? sherd_state_dir_check(conf, credential, init) : 0;
+    rc =
+        strcmp(conf->store, "lmdb") == 0 ? sherd_state_dir_check(conf, credential, init, &stop) : 0;
+    if (rc == -ECANCELED) return 0;
     if (rc == 0) rc = sherd_users_open(conf, credential, &access.users);
     if (rc < 0) return SHERD_EXIT_ENVIRONMENT;
     if (credential) sherd_notify_starting("waiting for the keeper or a node to send the users");

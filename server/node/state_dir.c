@@ -77,8 +77,8 @@ static bool has_node_elsewhere(const struct sherd_conf *conf, struct sherd_bytes
 }
 
 /* The keeper's back end answers for it, if this server has one. With `init` and no map there, the
- * cluster is a new one, which is told as an empty map. */
-static void query(const struct sherd_conf *conf, const struct sherd_credential *credential,
+ * cluster is a new one, which is told as an empty map. Returns false if etcd was asked in vain. */
+static bool query(const struct sherd_conf *conf, const struct sherd_credential *credential,
                   bool init, sherd_map_query_fn *on_map, void *context)
 {
     struct stored s = {.rc = conf->keeper_dir[0] || conf->etcd.urls[0] ? -ENOENT : -ENODEV};
@@ -98,6 +98,7 @@ static void query(const struct sherd_conf *conf, const struct sherd_credential *
         sherd_map_query(conf, credential, s.view.endpoint[0] ? s.view.endpoint : conf->keeper,
                         QUERY_MS, on_map, context);
     free(s.bytes);
+    return s.rc != -ENOTCONN && s.rc != -ETIMEDOUT;
 }
 
 /* Whether this node had a store */
@@ -161,24 +162,36 @@ static int refuse(const struct sherd_conf *conf, int foreign, const struct past 
 }
 
 int sherd_state_dir_check(const struct sherd_conf *conf, const struct sherd_credential *credential,
-                          bool init)
+                          bool init, const atomic_bool *stop)
 {
     uint64_t end_us = sherd_clock_now_us() + WAIT_US;
     struct past past = {.node = conf->self};
     char own[SHERD_STORE_PATH_BYTES_MAX];
+    bool has_warned = false;
 
     sherd_state_dir_store_path(conf, conf->self, own);
     if (!is_missing(own)) return 0;
-    for (;;) {
+    while (!*stop) {
         bool is_there = access(conf->state_dir, F_OK) == 0;
         int foreign = is_there ? find_foreign_store(conf) : -1;
 
         if (past.verdict == PAST_NO_STORE || (is_there && foreign < 0)) return 0;
         if ((!is_there && past.verdict == PAST_STORE) || sherd_clock_now_us() >= end_us)
             return refuse(conf, foreign, &past);
-        if (past.verdict == PAST_UNKNOWN) query(conf, credential, init, judge_past, &past);
+
+        /* The hosts of a new cluster start one by one, and etcd answers only once most run. */
+        if (past.verdict == PAST_UNKNOWN && !query(conf, credential, init, judge_past, &past) &&
+            past.verdict == PAST_UNKNOWN) {
+            if (!has_warned)
+                log_warn("there is no store %s: waiting for etcd at %s, to learn whether this node "
+                         "is new",
+                         own, conf->etcd.urls);
+            has_warned = true;
+            end_us = sherd_clock_now_us() + WAIT_US;
+        }
         usleep(PAUSE_US);
     }
+    return -ECANCELED;
 }
 
 /* Whether the store is of this cluster */

@@ -7,6 +7,8 @@
 #ifndef SHERD_SERVER_NODE_STATE_DIR_H
 #define SHERD_SERVER_NODE_STATE_DIR_H
 
+#include <stdatomic.h>
+
 #include "client/access/credential.h"
 #include "client/base/conf.h"
 
@@ -17,9 +19,10 @@ void sherd_state_dir_store_path(const struct sherd_conf *conf, int node,
                                 char out[SHERD_STORE_PATH_BYTES_MAX]);
 
 /* Before the store is opened. `init` is the option --init. It may wait five seconds for the keeper,
- * or for the servers with which this one shares the folder. */
+ * or for the servers with which this one shares the folder. That time does not run while
+ * etcd is unreachable. -ECANCELED, which is not logged: *stop was set. */
 int sherd_state_dir_check(const struct sherd_conf *conf, const struct sherd_credential *credential,
-                          bool init);
+                          bool init, const atomic_bool *stop);
 
 /* Before anything is written to a store of `cluster`. It waits up to a second for the keeper or a
  * node of that cluster, and refuses if the keeper or most nodes are of another. */

@@ -61,8 +61,11 @@ sherd cluster init --code 4+2 --etcd --max-memory 256MiB --out prod \
     --hosts "$(seq -s , -f 127.0.0.1:%g 7500 7505)" >/dev/null
 install -g sherd -m 640 prod/node-0/* /etc/sherd/server/
 echo ONCE=--init >/run/sherd-server.once
-systemctl enable --now sherd-server || fail "node 0 does not start"
-[ ! -e /run/sherd-server.once ] || fail "--init outlives the first start"
+systemctl enable --now --no-block sherd-server
+# Its etcd member is alone for longer than a server waits for a keeper.
+eventually logged sherd-server 'waiting for etcd'
+sleep 8
+has sherd-server SubState start || fail "node 0 does not wait for the other hosts"
 # Copies of the unit stand in for five more hosts.
 for node in 1 2 3 4 5; do
     install -D -g sherd -m 640 -t /etc/sherd/node$node prod/node-$node/*
@@ -75,6 +78,9 @@ systemctl daemon-reload
 systemctl start $others || fail "a node does not start"
 export SHERD_CONF=/test/prod/admin/sherd.conf
 sherd status --wait 1min >/dev/null || fail "the cluster is not healthy"
+eventually has sherd-server ActiveState active
+has sherd-server NRestarts 0 || fail "node 0 was restarted"
+[ ! -e /run/sherd-server.once ] || fail "--init outlives the first start"
 has sherd-etcd ActiveState active || fail "the server has not started its etcd member"
 systemctl reload sherd-server
 curl -fsS 127.0.0.1:9898/metrics | grep '^sherd_' >/dev/null || fail "the server has no metrics"
