@@ -403,7 +403,7 @@ static int confirm_drop(const struct cli *cli, const struct cli_session *s,
 static int run_drop(struct cli *cli)
 {
     struct cli_session session;
-    struct sherd_ns ns;
+    struct sherd_ns ns = {0};
     int code = cli_session_open(cli, CLI_TIMEOUT_MS, &session);
 
     if (code != 0) return code;
