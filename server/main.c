@@ -17,7 +17,7 @@
 #include "coord/membership/newcomer.h"
 #include "server/accept.h"
 #include "server/access/zap.h"
-#include "server/keeper/candidate.h"
+#include "server/keeper/election/candidate.h"
 #include "server/monitor/monitor.h"
 #include "server/node/state_dir.h"
 #include "server/options.h"

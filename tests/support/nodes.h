@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 #include "client/base/conf.h"
-#include "server/keeper/candidate.h"
+#include "server/keeper/election/candidate.h"
 #include "server/recovery/background.h"
 #include "server/service/service.h"
 

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "client/base/clock.h"
-#include "server/keeper/candidate.h"
+#include "server/keeper/election/candidate.h"
 #include "tests/unit/server/keeper/keeper_world.h"
 
 enum { PATIENCE_MS = 30000, STEP_US = 10000 };

@@ -1,4 +1,4 @@
-#include "server/keeper/lookout.h"
+#include "server/keeper/election/lookout.h"
 
 #include <errno.h>
 #include <inttypes.h>

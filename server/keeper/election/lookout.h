@@ -4,8 +4,8 @@
  * move that was begun is finished here. Two clusters of one name may meet in one etcd, so a map
  * there counts only if it is of this node's cluster or, while that is not known, if it names this
  * node's endpoint. */
-#ifndef SHERD_SERVER_KEEPER_LOOKOUT_H
-#define SHERD_SERVER_KEEPER_LOOKOUT_H
+#ifndef SHERD_SERVER_KEEPER_ELECTION_LOOKOUT_H
+#define SHERD_SERVER_KEEPER_ELECTION_LOOKOUT_H
 
 #include "server/common/keeper_post.h"
 #include "server/keeper/authority.h"

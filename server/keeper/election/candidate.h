@@ -4,8 +4,8 @@
  * It posts what it sees to signals->keeper. A server without `etcd` and `keeper_dir` has the thread
  * too, because its file may gain `etcd`. A candidate outlives the restarts of its node's other
  * threads, so that --init and --keeper-lost stop counting for good once a map was seen. */
-#ifndef SHERD_SERVER_KEEPER_CANDIDATE_H
-#define SHERD_SERVER_KEEPER_CANDIDATE_H
+#ifndef SHERD_SERVER_KEEPER_ELECTION_CANDIDATE_H
+#define SHERD_SERVER_KEEPER_ELECTION_CANDIDATE_H
 
 #include "client/base/conf.h"
 #include "server/access/access.h"

@@ -1,4 +1,4 @@
-#include "server/keeper/candidate.h"
+#include "server/keeper/election/candidate.h"
 
 #include <bsd/string.h>
 #include <errno.h>
@@ -11,8 +11,8 @@
 
 #include "client/base/clock.h"
 #include "client/base/log.h"
+#include "server/keeper/election/lookout.h"
 #include "server/keeper/keeper.h"
-#include "server/keeper/lookout.h"
 #include "server/keeper/thread.h"
 #include "server/settings/reload.h"
 
