@@ -24,6 +24,10 @@ enum {
     SHERD_FILED_LISTS = 8,
 };
 
+/* A draining node gets no slots, and those that it has move away. A removed one is no member any
+ * more; only its id is left, for a node that is added later. */
+enum sherd_node_standing { SHERD_NODE_ACTIVE, SHERD_NODE_DRAINING, SHERD_NODE_REMOVED };
+
 struct sherd_node {
     uint16_t id; /* index in sherd_map.nodes, and the number users see */
     uint16_t weight;
@@ -31,6 +35,7 @@ struct sherd_node {
     uint32_t since;       /* slot incarnations below this were given to earlier lives of the node:
                              what they name is gone */
     bool has_disk;        /* its store outlives the process */
+    uint8_t state;        /* enum sherd_node_standing */
     char endpoint[SHERD_ENDPOINT_BYTES_MAX];
     char zone[SHERD_ZONE_BYTES_MAX];
     struct sherd_settings settings; /* from `sherd config set --node`; no shared ones */
@@ -48,6 +53,15 @@ struct sherd_epoch {
                                               until it has sealed. SHERD_NO_NODE where no voter */
 };
 
+/* A planned move of one slot. Its holder keeps voting while the target copies its records, and the
+ * target holds no slot until it takes over (PROTOCOL 7.15). */
+struct sherd_move {
+    uint32_t incarnation; /* that the slot will have at the target; 0: no slot is moving */
+    uint32_t frozen_in;   /* the map since which the holder changes nothing; 0: it still serves */
+    uint16_t target;
+    uint8_t slot;
+};
+
 struct sherd_partition {
     uint8_t k, m;    /* code of its namespace; 0: that was dropped, and nobody holds a slot */
     uint32_t epoch;  /* == open[open_count - 1].epoch */
@@ -60,7 +74,8 @@ struct sherd_partition {
     uint16_t node[SHERD_SLOTS_MAX];        /* holder of each slot; of a vacant one the last holder,
                                               to whom it goes back; SHERD_NO_NODE from n on */
     uint32_t incarnation[SHERD_SLOTS_MAX]; /* of the holder, voter or learner; 0: vacant */
-    uint32_t open_count;                   /* 1 or more; 1: no older epoch is open */
+    struct sherd_move move;
+    uint32_t open_count;                            /* 1 or more; 1: no older epoch is open */
     struct sherd_epoch open[SHERD_OPEN_EPOCHS_MAX]; /* since the last clean one, ascending */
 };
 
@@ -73,7 +88,8 @@ struct sherd_map {
     uint32_t term_before; /* 0: there was none */
     uint32_t next_incarnation;
     uint16_t node_count;
-    uint16_t partition_count;          /* of all namespaces */
+    uint16_t partition_count; /* of all namespaces */
+    bool is_rebalance_paused;
     uint64_t filed[SHERD_FILED_LISTS]; /* digests of the node lists that keepers took from their
                                           configuration files; 0: none */
     struct sherd_settings settings;    /* from `sherd config set` */

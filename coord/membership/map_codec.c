@@ -18,7 +18,8 @@ enum {
     VERSION_OFFSET = 16,
     PEEK_OFFSET = HEAD_BYTES - 2, /* of partition_count, the last field of the head */
     NAMESPACE_FIXED_BYTES = 34,
-    NODE_FIXED_BYTES = 27,
+    NODE_FIXED_BYTES = 28,
+    MOVE_BYTES = 11,
     SETTINGS_FIXED_BYTES = 4,
     SETTINGS_BYTES_MAX = SETTINGS_FIXED_BYTES + 8 * SHERD_SETTINGS,
     PARTITION_FIXED_BYTES = 10,
@@ -31,6 +32,7 @@ enum {
     REPORT_SETS = 5,
     PARTITION_LOST = 1,
     PARTITION_SALVAGE = 2,
+    PARTITION_MOVE = 4,
 };
 
 /* A map has room for a successor: an epoch is a version in 32 bits, and every slot may be given a
@@ -76,6 +78,7 @@ static size_t partition_bytes(const struct sherd_partition *p)
     size_t size = PARTITION_FIXED_BYTES + (size_t)n * SLOT_BYTES;
 
     if (p->k == 0) return 0;
+    if (p->move.incarnation != 0) size += MOVE_BYTES;
     SHERD_ASSERT(n <= SHERD_SLOTS_MAX);
     SHERD_ASSERT((sherd_partition_holders(p) & ~sherd_slots_below(n)) == 0);
     SHERD_ASSERT(p->open_count >= 1 && p->open_count <= SHERD_OPEN_EPOCHS_MAX);
@@ -88,7 +91,7 @@ static size_t partition_bytes(const struct sherd_partition *p)
 size_t sherd_map_encoded_max(const struct sherd_map *map)
 {
     size_t size = HEAD_BYTES + sizeof(map->filed) + settings_bytes(&map->settings) +
-                  settings_bytes(&map->configured) + CHECKSUM_BYTES;
+                  settings_bytes(&map->configured) + sizeof(uint8_t) + CHECKSUM_BYTES;
 
     SHERD_ASSERT(map->node_count <= SHERD_NODES_MAX && map->partition_count <= SHERD_PARTITIONS);
     SHERD_ASSERT(map->namespaces.count >= 1 && map->namespaces.count <= SHERD_NAMESPACES_MAX);
@@ -164,6 +167,7 @@ static uint8_t *put_node(uint8_t *at, const struct sherd_node *n)
     at = sherd_bytes_put_u8(at, n->has_disk);
     at = put_text(at, text_of(n->endpoint, SHERD_ENDPOINT_BYTES_MAX));
     at = put_text(at, text_of(n->zone, SHERD_ZONE_BYTES_MAX));
+    at = sherd_bytes_put_u8(at, n->state);
     at = sherd_bytes_put_u64(at, n->configured);
     return put_settings(at, &n->settings);
 }
@@ -180,13 +184,22 @@ static uint8_t *put_epoch(uint8_t *at, const struct sherd_epoch *e)
     return at;
 }
 
+static uint8_t *put_move(uint8_t *at, const struct sherd_move *move)
+{
+    at = sherd_bytes_put_u8(at, move->slot);
+    at = sherd_bytes_put_u16(at, move->target);
+    at = sherd_bytes_put_u32(at, move->incarnation);
+    return sherd_bytes_put_u32(at, move->frozen_in);
+}
+
 static uint8_t *put_partition(uint8_t *at, const struct sherd_partition *p)
 {
     if (p->k == 0) return at;
     at = sherd_bytes_put_u32(at, p->voters);
     at = sherd_bytes_put_u32(at, p->learners);
-    at = sherd_bytes_put_u8(
-        at, (uint8_t)((p->lost ? PARTITION_LOST : 0) | (p->salvage ? PARTITION_SALVAGE : 0)));
+    at = sherd_bytes_put_u8(at, (uint8_t)((p->lost ? PARTITION_LOST : 0) |
+                                          (p->salvage ? PARTITION_SALVAGE : 0) |
+                                          (p->move.incarnation != 0 ? PARTITION_MOVE : 0)));
     at = sherd_bytes_put_u8(at, (uint8_t)p->open_count);
     for (uint8_t slot = 0; slot < sherd_partition_slots(p); slot++) {
         at = sherd_bytes_put_u16(at, p->node[slot]);
@@ -195,7 +208,7 @@ static uint8_t *put_partition(uint8_t *at, const struct sherd_partition *p)
     }
     for (uint32_t i = 0; i < p->open_count; i++)
         at = put_epoch(at, &p->open[i]);
-    return at;
+    return p->move.incarnation != 0 ? put_move(at, &p->move) : at;
 }
 
 size_t sherd_map_encode(const struct sherd_map *map, uint8_t *out, size_t capacity)
@@ -215,6 +228,7 @@ size_t sherd_map_encode(const struct sherd_map *map, uint8_t *out, size_t capaci
         at = sherd_bytes_put_u64(at, map->filed[i]);
     at = put_settings(at, &map->settings);
     at = put_settings(at, &map->configured);
+    at = sherd_bytes_put_u8(at, map->is_rebalance_paused);
     at = sherd_bytes_put_u64(at, XXH3_64bits(out, (size_t)(at - out)));
     SHERD_ASSERT(at == out + size);
     return size;
@@ -315,6 +329,10 @@ static void take_tail(struct sherd_bytes_reader *b, struct sherd_map *map)
         map->filed[i] = sherd_bytes_take_u64(b);
     take_settings(b, 0, SHERD_SETTINGS, &map->settings);
     take_settings(b, SHERD_SETTING_FIRST_SHARED, SHERD_SETTINGS, &map->configured);
+
+    uint8_t is_paused = sherd_bytes_take_u8(b);
+    map->is_rebalance_paused = is_paused != 0;
+    sherd_bytes_require(b, is_paused <= 1);
 }
 
 /* `out` is zero, and stays zero-terminated. */
@@ -407,6 +425,8 @@ static void take_node(struct sherd_bytes_reader *b, uint16_t format, uint16_t in
     take_text(b, out->zone, SHERD_ZONE_BYTES_MAX);
     sherd_bytes_require(b, out->id == index && has_disk <= 1);
     if (format == MAP_FORMAT_OLDEST) return;
+    out->state = sherd_bytes_take_u8(b);
+    sherd_bytes_require(b, out->state <= SHERD_NODE_REMOVED);
     out->configured = sherd_bytes_take_u64(b);
     take_settings(b, 0, SHERD_SETTING_FIRST_SHARED, &out->settings);
 }
@@ -477,6 +497,20 @@ static void take_epochs(struct sherd_bytes_reader *b, const struct sherd_map *ma
     sherd_bytes_require(b, out->epoch <= map->version && out->voters == voters);
 }
 
+/* Only a voter's slot moves, and only to a node that holds none of the partition. */
+static void take_move(struct sherd_bytes_reader *b, const struct sherd_map *map,
+                      struct sherd_partition *p)
+{
+    p->move.slot = sherd_bytes_take_u8(b);
+    p->move.target = take_node_id(b, map);
+    p->move.incarnation = sherd_bytes_take_u32(b);
+    p->move.frozen_in = sherd_bytes_take_u32(b);
+    sherd_bytes_require(b, p->move.slot < SHERD_SLOTS_MAX &&
+                               sherd_slots_has(p->voters, p->move.slot) &&
+                               sherd_partition_slot_of(p, p->move.target) < 0 &&
+                               p->move.incarnation != 0 && p->move.frozen_in <= map->version);
+}
+
 static void take_partition(struct sherd_bytes_reader *b, const struct sherd_map *map,
                            const struct sherd_namespace *ns, struct sherd_partition *out)
 {
@@ -494,11 +528,12 @@ static void take_partition(struct sherd_bytes_reader *b, const struct sherd_map 
     out->open_count = sherd_bytes_take_u8(b);
     sherd_bytes_require(b, (out->voters & out->learners) == 0 &&
                                (sherd_partition_holders(out) & ~slots) == 0 &&
-                               flags <= (PARTITION_LOST | PARTITION_SALVAGE) &&
+                               flags <= (PARTITION_LOST | PARTITION_SALVAGE | PARTITION_MOVE) &&
                                is_count((uint16_t)out->open_count, SHERD_OPEN_EPOCHS_MAX));
     if (b->broken) return;
     take_slots(b, map, out);
     take_epochs(b, map, out);
+    if (flags & PARTITION_MOVE) take_move(b, map, out);
 }
 
 int sherd_map_decode(struct sherd_bytes in, struct sherd_map *out)

@@ -52,6 +52,11 @@ enum sherd_message_kind {
     /* to the keeper */
     SHERD_CONFIGURE = 49, /* body: a change of a setting; answer SEALED or NACK */
     SHERD_MIGRATE = 50,   /* move the keeper's state to etcd; answer RESULT: why not, or nothing */
+    SHERD_NODE = 51,      /* body: a change of the membership; answer RESULT or NACK */
+    SHERD_REBALANCE = 52, /* body: pause or resume the planned moves; answer SEALED or NACK */
+    /* to a node */
+    SHERD_MIRROR = 53, /* body: a step of the copy of a slot that moves; answer RESULT */
+    SHERD_PAUSE = 54,  /* body: namespaces whose new writes wait for `since` ms; answer ACK */
     /* answers */
     SHERD_ACK = 32,
     SHERD_NACK = 33,

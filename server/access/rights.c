@@ -53,6 +53,9 @@ static const struct rule requests[] = {
     [SHERD_NAMESPACE] = {"NAMESPACE",   SHERD_ROLE_ADMIN,  SERVER,    0},
     [SHERD_CONFIGURE] = {"CONFIGURE",   SHERD_ROLE_ADMIN,  SERVER,    0},
     [SHERD_MIGRATE] = {"MIGRATE",     SHERD_ROLE_ADMIN,  SERVER,    0},
+    [SHERD_NODE] = {"NODE",        SHERD_ROLE_ADMIN,  SERVER,    0},
+    [SHERD_REBALANCE] = {"REBALANCE",   SHERD_ROLE_ADMIN,  SERVER,    0},
+    [SHERD_PAUSE] = {"PAUSE",       SHERD_ROLE_ADMIN,  SERVER,    0},
     [SHERD_SET_USER] = {"SET_USER",    SHERD_ROLE_ADMIN,  SERVER,    0},
 
     [SHERD_CONFIRM] = {"CONFIRM",     SHERD_ROLE_NODE,   PARTITION, 0},
@@ -60,6 +63,7 @@ static const struct rule requests[] = {
     [SHERD_INSERT] = {"INSERT",      SHERD_ROLE_NODE,   KEY_WRITE, 0},
     [SHERD_SHED] = {"SHED",        SHERD_ROLE_NODE,   KEY_WRITE, 0},
     [SHERD_DISCARD] = {"DISCARD",     SHERD_ROLE_NODE,   KEY_WRITE, 0},
+    [SHERD_MIRROR] = {"MIRROR",      SHERD_ROLE_NODE,   PARTITION, 0},
     [SHERD_SEAL] = {"SEAL",        SHERD_ROLE_NODE,   SERVER,    0},
     [SHERD_LIVE] = {"LIVE",        SHERD_ROLE_NODE,   SERVER,    0},
     [SHERD_HEARTBEAT] = {"HEARTBEAT",   SHERD_ROLE_NODE,   SERVER,    0},
