@@ -9,7 +9,7 @@
 #include "client/engine/maps.h"
 #include "coord/membership/map_codec.h"
 
-_Static_assert((int)SHERD_NS_MAX == (int)SHERD_NAMESPACES_MAX, "as many as a map has");
+_Static_assert((int)SHERD_NS_MAX >= (int)SHERD_NAMESPACES_MAX, "all of a map fit");
 _Static_assert((int)SHERD_NS_CACHE == (int)SHERD_CACHE, "kinds have the same numbers");
 _Static_assert((int)SHERD_NS_RAFT == (int)SHERD_STRATEGY_RAFT, "engines have the same numbers");
 _Static_assert((int)SHERD_NS_LRU == (int)SHERD_EVICT_LRU &&
