@@ -65,6 +65,6 @@ int sherd_setting_change_decode(struct sherd_bytes in, struct sherd_setting_chan
  * SHERD_NODES_MAX, or more partitions than there can be; then *out is undefined. */
 size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t capacity);
 int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out);
-enum { SHERD_REPORT_BYTES_MAX = 2176 };
+enum { SHERD_REPORT_BYTES_MAX = 256 + 2 * SHERD_PARTITIONS };
 
 #endif

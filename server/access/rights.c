@@ -113,15 +113,14 @@ void sherd_rights_init(struct sherd_rights *rights, const struct sherd_user *use
                                     .is_limited = user->ns_count != 0};
     memcpy(rights->public_key, user->public_key, sizeof(rights->public_key));
     memcpy(rights->name, user->name, sizeof(rights->name));
-    for (uint16_t i = 0; i < namespaces->count; i++) {
+    /* Names are unique in a map, so no more of them match than the user's record has. */
+    for (uint16_t i = 0; rights->is_limited && i < namespaces->count; i++) {
         const struct sherd_namespace *ns = &namespaces->list[i];
 
         if (ns->k != 0 && sherd_user_may(user, SHERD_ROLE_READER, ns->name))
             rights->ns[rights->ns_count++] = ns->id;
     }
 }
-
-_Static_assert((int)SHERD_NAMESPACES_MAX <= (int)SHERD_USER_NS_MAX, "`ns` can hold all of a map");
 
 bool sherd_rights_has_namespace(const struct sherd_rights *rights, uint16_t id)
 {

@@ -43,7 +43,7 @@ extern "C" {
 
 #define SHERD_ATTRIBUTES_MAX 8192 /* bytes; see sherd/attributes.h */
 
-enum { SHERD_NS_MAX = 16, SHERD_NS_NAME_SIZE = 32 }; /* of namespaces; with the closing zero */
+enum { SHERD_NS_MAX = 128, SHERD_NS_NAME_SIZE = 32 }; /* of namespaces; with the closing zero */
 
 struct sherd_client; /* opaque */
 
