@@ -10,7 +10,7 @@ enum {
     SHERD_FINISHER_SEEN_MAX = SHERD_SLOTS_MAX * SHERD_ENTRIES_MAX, /* ... a Finish, at most */
     SHERD_DEFAULT_PARTITIONS = 256,  /* of the namespace `default`; sherd_hash_key() mod 256 */
     SHERD_NAMESPACE_PARTITIONS = 64, /* of any other */
-    SHERD_NAMESPACES_MAX = 16,       /* at a time, `default` included */
+    SHERD_NAMESPACES_MAX = 128,      /* at a time, `default` included */
     SHERD_PARTITIONS =
         SHERD_DEFAULT_PARTITIONS + (SHERD_NAMESPACES_MAX - 1) * SHERD_NAMESPACE_PARTITIONS,
     SHERD_NAMESPACE_BYTES_MAX = 32, /* of its name, with the closing zero */
