@@ -47,7 +47,8 @@ struct sherd_node {
 struct sherd_epoch {
     uint32_t epoch;
     uint32_t voters;                       /* slot set */
-    uint32_t incarnation[SHERD_SLOTS_MAX]; /* of voters; 0 elsewhere */
+    uint32_t incarnation[SHERD_SLOTS_MAX]; /* of the memory that has the slot's votes, which a
+                                              planned move passes on; 0 where no voter */
     uint16_t node[SHERD_SLOTS_MAX];        /* who held the slot then: it may have moved since, and
                                               its former holder can still answer in this epoch
                                               until it has sealed. SHERD_NO_NODE where no voter */
@@ -209,6 +210,16 @@ static inline int sherd_partition_slot_of(const struct sherd_partition *p, uint1
         if (p->node[slot] == node) return slot;
     }
     return -1;
+}
+
+/* The incarnation that `node` has in `p`, as a holder or as the target of a move; 0: none. */
+static inline uint32_t sherd_partition_incarnation_of(const struct sherd_partition *p,
+                                                      uint16_t node)
+{
+    int slot = sherd_partition_slot_of(p, node);
+
+    if (slot >= 0) return p->incarnation[slot];
+    return p->move.target == node ? p->move.incarnation : 0;
 }
 
 /* Whether the memory `incarnation` of a node is the one that was given a slot's incarnation. If
