@@ -33,6 +33,19 @@ static int slot_of(const struct sherd_partitions *all, const struct sherd_map *m
     return slot;
 }
 
+/* The incarnation of the move of which this node's present memory is the target, or 0. */
+static uint32_t incoming_of(const struct sherd_partitions *all, const struct sherd_map *map,
+                            uint16_t index)
+{
+    const struct sherd_move *move = &map->partitions[index].move;
+
+    if (move->incarnation == 0 || move->target != all->node ||
+        move->incarnation == all->states[index].forgotten ||
+        !sherd_map_is_same_life(map, all->node, move->incarnation, all->incarnation))
+        return 0;
+    return move->incarnation;
+}
+
 /* A vacant slot still names who had it last, and goes back to that node. */
 static bool is_named(const struct sherd_partition *p, uint16_t node)
 {
@@ -59,10 +72,12 @@ static bool take_over(struct sherd_partitions *all, const struct sherd_map *map,
     int slot = slot_of(all, map, p);
     bool holds = slot >= 0 && p->incarnation[slot] != mine->forgotten;
     uint32_t incarnation = holds ? p->incarnation[slot] : 0;
-    bool keeps = (holds && incarnation == mine->incarnation) ||
-                 (may_retain(all, map, index) &&
+    uint32_t incoming = incoming_of(all, map, index);
+    uint32_t stored = holds ? incarnation : incoming, before = sherd_partition_state_stored(mine);
+    bool keeps = (stored != 0 && stored == before) ||
+                 (incoming == 0 && may_retain(all, map, index) &&
                   sherd_retained_is_kept(p, all->node, mine->retained, holds ? slot : -1));
-    bool drop = !keeps && (mine->retained != 0 || incarnation != mine->incarnation);
+    bool drop = !keeps && (mine->retained != 0 || stored != before);
 
     if (p->epoch > mine->epoch) { /* PROTOCOL 7.3: one field, not n keys */
         mine->epoch = p->epoch;
@@ -70,7 +85,10 @@ static bool take_over(struct sherd_partitions *all, const struct sherd_map *map,
         mine->collection = (struct sherd_collection){.highest = mine->collection.highest};
     }
     mine->incarnation = incarnation;
-    mine->slot = holds ? (uint8_t)slot : 0;
+    mine->incoming = incoming;
+    mine->outgoing = holds && p->move.slot == slot ? p->move.incarnation : 0;
+    mine->frozen_in = p->move.frozen_in;
+    mine->slot = holds ? (uint8_t)slot : incoming != 0 ? p->move.slot : 0;
     mine->voter = holds && sherd_slots_has(p->voters, (uint8_t)slot);
     if (!keeps) mine->retained = 0;
     if (holds) mine->retained |= sherd_retained_of(mine->slot, mine->voter);
@@ -80,6 +98,15 @@ static bool take_over(struct sherd_partitions *all, const struct sherd_map *map,
     mine->lost = p->lost != 0;
     mine->holders = sherd_partition_holders(p);
     return drop;
+}
+
+static void note_freezes(struct sherd_partitions *all, const struct sherd_map *map)
+{
+    for (uint16_t i = 0; i < map->partition_count; i++) {
+        if (map->partitions[i].move.frozen_in <= all->frozen_in) continue;
+        all->frozen_in = map->partitions[i].move.frozen_in;
+        all->resume_ms = 0;
+    }
 }
 
 int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *map, uint64_t hash,
@@ -92,6 +119,7 @@ int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *
     if (map->version > all->version) {
         for (uint16_t i = 0; i < map->partition_count; i++)
             if (take_over(all, map, i)) drop[i / 8] |= (uint8_t)(1u << i % 8);
+        note_freezes(all, map);
         all->namespaces = map->namespaces;
         all->settings = map->settings;
         all->configured = map->configured;
@@ -104,6 +132,13 @@ int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *
     }
     sherd_partitions_live(all, map->live);
     return 0;
+}
+
+void sherd_partitions_tick(struct sherd_partitions *all, uint64_t now_ms)
+{
+    if (all->resumed_in == all->frozen_in) return;
+    if (all->resume_ms == 0) all->resume_ms = now_ms + SHERD_FREEZE_MS;
+    if (now_ms >= all->resume_ms) all->resumed_in = all->frozen_in;
 }
 
 void sherd_partition_restore_floor(struct sherd_partition_state *state, struct sherd_ballot floor,
@@ -121,9 +156,9 @@ void sherd_partitions_forget(struct sherd_partitions *all, uint16_t partition)
     struct sherd_partition_state *mine = &all->states[partition];
 
     mine->retained = 0;
-    if (mine->incarnation == 0) return;
-    mine->forgotten = mine->incarnation;
-    mine->incarnation = 0;
+    if (sherd_partition_state_stored(mine) == 0) return;
+    mine->forgotten = sherd_partition_state_stored(mine);
+    mine->incarnation = mine->incoming = mine->outgoing = 0;
     mine->slot = 0;
     mine->voter = false;
 }
@@ -131,9 +166,7 @@ void sherd_partitions_forget(struct sherd_partitions *all, uint16_t partition)
 bool sherd_partitions_is_forgotten(const struct sherd_partition *p, uint16_t node,
                                    uint32_t forgotten)
 {
-    int slot = forgotten != 0 ? sherd_partition_slot_of(p, node) : -1;
-
-    return slot >= 0 && p->incarnation[slot] == forgotten;
+    return forgotten != 0 && sherd_partition_incarnation_of(p, node) == forgotten;
 }
 
 void sherd_partitions_live(struct sherd_partitions *all, uint64_t version)
@@ -159,6 +192,8 @@ static enum sherd_reason check(const struct sherd_partitions *all, uint16_t part
     if (mine->incarnation == 0 || mine->slot != slot) return SHERD_REASON_STRANGER;
     if (mine->epoch != epoch) return SHERD_REASON_EPOCH;
     if (mine->epoch > all->live) return SHERD_REASON_SEALING;
+    if (sherd_partition_state_is_frozen(mine) || mine->frozen_in > all->resumed_in)
+        return SHERD_REASON_SEALING;
     return SHERD_REASON_NONE;
 }
 

@@ -9,6 +9,8 @@
 #include "coord/map/map.h"
 #include "coord/wire/message.h"
 
+enum { SHERD_FREEZE_MS = 1000 }; /* so long the other holders pause for a hand-over */
+
 /* What garbage collection has left in place of a partition's records, beside the floor. */
 struct sherd_collection {
     struct sherd_fence fence;
@@ -21,7 +23,11 @@ struct sherd_partition_state {
     uint32_t epoch;            /* sealed into */
     uint32_t incarnation;      /* of my memory of this partition; 0: I hold no slot of it */
     uint32_t forgotten;        /* incarnation of a memory that was damaged: it answers no more */
-    uint8_t slot;              /* meaningful when incarnation is not 0 */
+    uint32_t incoming;         /* incarnation of the move whose target I am; 0: none. The store has
+                                  its records, but I hold no slot yet (PROTOCOL 7.15) */
+    uint32_t outgoing;         /* incarnation of the move that takes my slot; 0: none */
+    uint32_t frozen_in;        /* of the partition's move, whoever takes part in it */
+    uint8_t slot;              /* meaningful when `incarnation` or `incoming` is not 0 */
     uint8_t retained;          /* whose shards the store has, with or without a slot (retained.h) */
     bool named; /* a slot is this node's, though maybe vacant, or of an earlier life */
     bool voter;
@@ -31,6 +37,29 @@ struct sherd_partition_state {
     uint32_t holders;
     struct sherd_collection collection;
 };
+
+/* The incarnation of the records that the store has for a slot, as its holder or as the target of
+ * its move; 0: neither. A store that loses them must call sherd_partitions_forget(). */
+static inline uint32_t sherd_partition_state_stored(const struct sherd_partition_state *state)
+{
+    return state->incarnation != 0 ? state->incarnation : state->incoming;
+}
+
+/* Whether this node is handing its slot over. It must then change no record of the partition, not
+ * even in the background, because the target's copy has to stay equal to them. */
+static inline bool sherd_partition_state_is_frozen(const struct sherd_partition_state *state)
+{
+    return state->outgoing != 0 && state->frozen_in != 0;
+}
+
+/* Whether what the node has reported as `rebuilt` or `scanned` in one state holds in the other. */
+static inline bool sherd_partition_state_keeps_work(const struct sherd_partition_state *before,
+                                                    const struct sherd_partition_state *after)
+{
+    return before->epoch == after->epoch && before->incarnation == after->incarnation &&
+           before->incoming == after->incoming &&
+           (after->incoming == 0 || before->frozen_in == after->frozen_in);
+}
 
 /* A node's view of the map. */
 struct sherd_partitions {
@@ -42,6 +71,9 @@ struct sherd_partitions {
     uint32_t term;                      /* of that map */
     uint64_t live;                      /* highest version known to be live */
     uint32_t replaced_in;               /* of a keeper's map that names another life; 0: none */
+    uint32_t frozen_in;                 /* the newest of all partitions */
+    uint32_t resumed_in;                /* freezes up to this one stop only the slot that moves */
+    uint64_t resume_ms;                 /* when that holds for all of them; 0: not set */
     struct sherd_namespaces namespaces; /* of that map */
     struct sherd_settings settings, node_settings, configured; /* likewise; the second are mine */
     uint16_t count;                       /* of that map; before there is one, at most so many */
@@ -73,12 +105,17 @@ static inline bool sherd_partitions_forbids(const struct sherd_partitions *all,
 int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *map, uint64_t hash,
                           uint8_t drop[SHERD_PARTITIONS / 8]);
 
+/* Call it about ten times a second, with a monotonic time. When a freeze has lasted for
+ * SHERD_FREEZE_MS, the holders whose slot does not move serve again, since the keeper may be gone.
+ */
+void sherd_partitions_tick(struct sherd_partitions *all, uint64_t now_ms);
+
 /* Takes back a floor and the rest of the collection's state, which were saved together. */
 void sherd_partition_restore_floor(struct sherd_partition_state *state, struct sherd_ballot floor,
                                    const struct sherd_collection *collection);
 
-/* What this node remembers of a partition is damaged: from now on it holds no slot of it, until a
- * map gives it another incarnation. The owner drops the data, and says so to the keeper. */
+/* What this node remembers of a partition is damaged: from now on it is neither holder nor target,
+ * until a map gives it another incarnation. The owner drops the data, and says so to the keeper. */
 void sherd_partitions_forget(struct sherd_partitions *all, uint16_t partition);
 
 /* Whether the incarnation that `p` gives to `node` is the one that it has forgotten (0: none): what
