@@ -51,6 +51,10 @@ static struct load *current; /* under lock */
 #define ADDRESS  "an IP address without a port, such as 127.0.0.1, 0.0.0.0 or ::"
 
 /* Formatted by hand: clang-format would align the columns beyond 100. */
+static bool is_true(const char *text) { return cfg_parse_boolean(text) == 1; }
+
+static bool is_boolean(const char *text) { return cfg_parse_boolean(text) >= 0; }
+
 /* clang-format off */
 static const struct rule {
     const char *path;
@@ -78,6 +82,7 @@ static const struct rule {
     {"etcd_user", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"state_dir", sherd_conf_is_folder, "a path of 1 to 1023 bytes", 0, 0},
     {"store", sherd_conf_is_store, "\"disk\" (or \"lmdb\") or \"memory\"", 0, 0},
+    {"save_memory", is_boolean, "true or false", 0, 0},
     {"sync", sherd_conf_is_sync, "\"always\", or a duration from \"1ms\" to \"60s\"", 0, 0},
     {"vacate_after_ms", NULL, NULL, 1000, 7L * 24 * 3600 * 1000},
     {"log_format", sherd_conf_is_log_format, "text or json", 0, 0},
@@ -719,6 +724,8 @@ static int fill(cfg_t *cfg, struct sherd_conf *out)
     copy(conf.state_dir, sizeof(conf.state_dir), cfg_getstr(cfg, "state_dir"));
     copy(conf.store, sizeof(conf.store), sherd_conf_store_of(cfg_getstr(cfg, "store")));
     conf.is_store_unchosen = !is_set(cfg, "store") && !is_set(cfg, "state_dir");
+    conf.has_state_dir = is_set(cfg, "state_dir") || strcmp(conf.store, "lmdb") == 0;
+    conf.saves_memory = conf.has_state_dir && is_true(cfg_getstr(cfg, "save_memory"));
     sherd_conf_parse_sync(cfg_getstr(cfg, "sync"), &conf.sync_ms);
     code_of(cfg, &conf.k, &conf.m);
     fill_settings(cfg, &conf);
@@ -764,6 +771,7 @@ static cfg_t *new_cfg(void)
         CFG_STR("etcd_password", "", CFGF_NONE),
         CFG_STR("state_dir", "/var/lib/sherd", CFGF_NONE),
         CFG_STR("store", "disk", CFGF_NONE),
+        CFG_STR("save_memory", "true", CFGF_NONE),
         CFG_STR("sync", "always", CFGF_NONE),
         CFG_INT_CB("vacate_after_ms", 30000, CFGF_NONE, parse_milliseconds),
         CFG_STR("log_format", "text", CFGF_NONE),

@@ -80,6 +80,8 @@ struct sherd_conf {
     char state_dir[SHERD_CONF_PATH_BYTES_MAX];
     char store[16];               /* "memory" or "lmdb", however the file spells it */
     bool is_store_unchosen;       /* the file sets neither `store` nor `state_dir` */
+    bool has_state_dir;           /* it sets `state_dir`, or the store is on disk */
+    bool saves_memory;            /* `save_memory`, and there is a state_dir to save it in */
     bool is_store_lost;           /* not in the file: --store-lost of sherd-server */
     bool is_keeper_lost;          /* likewise --keeper-lost */
     bool accepts_old_store;       /* ... and --accept-old-store */

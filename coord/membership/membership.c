@@ -160,7 +160,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     if (member->silent_ms >= m->config.vacate_after_ms) m->loss_ms = now_ms;
     member->silent_ms = member->down_ms = 0;
     member->endpoint = r->endpoint;
-    member->has_disk = r->serial != 0;
+    member->has_disk = r->serial != 0 && !r->is_in_memory;
     member->is_sealing = r->is_sealing;
     member->refuses = r->refuses;
     if (!r->refuses) member->refuses_ms = 0;

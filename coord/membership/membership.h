@@ -48,6 +48,7 @@ struct sherd_report {
     uint32_t term;        /* of the map it holds */
     uint16_t partitions;  /* of that map; the sets below have no bits beyond */
     bool is_store_lost;   /* the operator says so of the one that it had before (newcomer.h) */
+    bool is_in_memory;    /* it has no disk, even if it has a `serial` from a memory image */
     bool refuses;    /* its store takes no changes now: it answers reads, and can seal nothing */
     bool is_sealing; /* it has been given a newer map, and may yet seal that */
     bool is_full;    /* lately it had no room for a shard that it is to hold */

@@ -276,6 +276,7 @@ int sherd_background_start(const struct sherd_conf *conf, struct sherd_access *a
     b->started_ms = sherd_clock_now_us() / 1000;
     sherd_sealed_init(&b->sealed, (uint16_t)conf->self, life->incarnation);
     b->sealed.report.endpoint = sherd_newcomer_hash(conf->nodes[conf->self].endpoint);
+    b->sealed.report.is_in_memory = strcmp(conf->store, "lmdb") != 0;
     b->sealed.report.is_store_lost = conf->is_store_lost;
     b->sealed.report.configured = sherd_settings_shared(&conf->settings);
     sherd_compare_init(&b->compare, conf->scrub_rate_bytes != 0);
