@@ -39,7 +39,7 @@ static uint64_t draw(uint16_t partition, uint16_t node)
     return (UINT64_C(64) << FRACTION_BITS) - log2_fixed(hash | 1);
 }
 
-static bool same_zone(const struct sherd_node *a, const struct sherd_node *b)
+bool sherd_placement_same_zone(const struct sherd_node *a, const struct sherd_node *b)
 {
     size_t size = strlen(a->zone);
 
@@ -60,7 +60,7 @@ static uint8_t crowd(const struct sherd_node *nodes, const uint16_t *taken, uint
     uint8_t count = 0;
 
     for (uint8_t i = 0; i < n; i++)
-        if (taken[i] != SHERD_NO_NODE && same_zone(&nodes[taken[i]], node)) count++;
+        if (taken[i] != SHERD_NO_NODE && sherd_placement_same_zone(&nodes[taken[i]], node)) count++;
     return count;
 }
 
@@ -74,8 +74,10 @@ uint16_t sherd_placement_replace(const struct sherd_node *nodes, uint16_t node_c
 
     for (uint16_t i = 0; i < node_count; i++) {
         if (!usable[i] || nodes[i].weight == 0 || holds(taken, n, i)) continue;
+        if (nodes[i].state == SHERD_NODE_REMOVED) continue;
 
         uint8_t in_zone = crowd(nodes, taken, n, &nodes[i]);
+        if (nodes[i].state == SHERD_NODE_DRAINING) in_zone += SHERD_SLOTS_MAX;
         uint64_t drawn = draw(partition, i);
         /* weight / draw is higher, without dividing: 16 bits of weight, 39 of draw. */
         bool better =

@@ -9,6 +9,14 @@
 
 #include "coord/map/map.h"
 
+/* Whether the node is meant to hold slots. */
+static inline bool sherd_placement_is_open(const struct sherd_node *node)
+{
+    return node->state == SHERD_NODE_ACTIVE && node->weight != 0;
+}
+
+bool sherd_placement_same_zone(const struct sherd_node *a, const struct sherd_node *b);
+
 /* Fills slots[0..n-1] with ids of distinct nodes. `usable` tells for each node whether it may be
  * taken. Returns how many were filled: less than n when there are not enough. The order is by
  * slot: the first k hold data, and go to the best scores. Weight 0 takes no slot. */
@@ -17,7 +25,8 @@ uint8_t sherd_placement_choose(const struct sherd_node *nodes, uint16_t node_cou
                                uint16_t slots[SHERD_SLOTS_MAX]);
 
 /* The best node for one vacant slot of a partition that `taken` (slot -> node or SHERD_NO_NODE, n
- * of them) already occupies, or SHERD_NO_NODE. */
+ * of them) already occupies, or SHERD_NO_NODE. A node that drains is the last resort: a shard
+ * there is better than none. */
 uint16_t sherd_placement_replace(const struct sherd_node *nodes, uint16_t node_count,
                                  const bool *usable, uint16_t partition, uint8_t n,
                                  const uint16_t *taken);
