@@ -7,6 +7,8 @@
 #include "coord/map/retained.h"
 #include "coord/membership/seal.h"
 
+enum { DRAINING_SILENCE_MS = 3000 }; /* a node that is leaving anyway is not waited for longer */
+
 static uint64_t since(uint64_t now_ms, uint64_t then_ms)
 {
     return now_ms > then_ms ? now_ms - then_ms : 0;
@@ -261,11 +263,14 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
         since(m->now_ms, m->map_ms) >= (uint64_t)(env->sealing ? SHERD_SEAL_MS : SHERD_URGENT_MS);
     env->paced = env->paced_urgent && since(m->now_ms, m->batch_ms) >= SHERD_BATCH_MS;
     for (uint16_t i = 0; i < m->map->node_count; i++) {
+        bool is_active = m->map->nodes[i].state == SHERD_NODE_ACTIVE;
+
         env->out[i] = m->members[i].silent_ms >= m->config.vacate_after_ms ||
+                      (!is_active && m->members[i].silent_ms >= DRAINING_SILENCE_MS) ||
                       m->members[i].behind_ms >= m->config.vacate_after_ms;
         env->missed[i] = env->out[i] || (m->config.cache_after_ms != 0 &&
                                          m->members[i].down_ms >= m->config.cache_after_ms);
-        env->excused[i] = env->missed[i] && m->map->nodes[i].has_disk &&
+        env->excused[i] = env->missed[i] && is_active && m->map->nodes[i].has_disk &&
                           m->members[i].silent_ms < m->config.move_after_ms &&
                           m->members[i].behind_ms < m->config.move_after_ms;
         env->refuses[i] = m->members[i].refuses_ms >= m->config.vacate_after_ms;
@@ -425,6 +430,8 @@ static void fill(const struct sherd_succession_env *env, uint16_t index,
             if (spares)
                 node = sherd_placement_replace(map->nodes, map->node_count, env->alive, index, n,
                                                taken);
+            else if (node != SHERD_NO_NODE && map->nodes[node].state != SHERD_NODE_ACTIVE)
+                continue;
             if (node == SHERD_NO_NODE || !env->alive[node] || is_taken(taken, n, node)) continue;
             taken[slot] = out->node[slot] = node;
             out->learners |= sherd_slot(slot);
@@ -764,7 +771,8 @@ bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t inde
     return out->epoch || out->clean || out->fresh != 0;
 }
 
-static void open_epoch(const struct sherd_map *next, struct sherd_partition *p, bool reset)
+void sherd_succession_open_epoch(const struct sherd_map *next, struct sherd_partition *p,
+                                 bool reset)
 {
     /* Nothing was ever stored in an epoch that did not become live: it need not stay open. */
     uint32_t at = reset ? 0 : live_epochs(p, next->live);
@@ -786,6 +794,7 @@ void sherd_succession_apply(struct sherd_map *next, uint16_t index,
 {
     struct sherd_partition *p = &next->partitions[index];
 
+    p->move = (struct sherd_move){0};
     p->voters = plan->voters;
     p->learners = plan->learners;
     p->lost = plan->lost;
@@ -799,7 +808,7 @@ void sherd_succession_apply(struct sherd_map *next, uint16_t index,
             p->incarnation[slot] = 0;
         }
     }
-    if (plan->epoch) open_epoch(next, p, plan->reset);
+    if (plan->epoch) sherd_succession_open_epoch(next, p, plan->reset);
     if (plan->clean) {
         p->open[0] = p->open[p->open_count - 1];
         p->open_count = 1;

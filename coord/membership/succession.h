@@ -17,7 +17,7 @@
  *   waits only for cache_after_ms if writes need that, or if a holder runs out of space because
  *   tombstones cannot be collected.
  * - fill: a slot without a voter goes to a node that retains its shards, else back to its node, or
- *   to a spare one, as learner.
+ *   to a spare one, as learner. A draining node is a spare only where there is no other.
  * - thaw: a partition that holds ballots from the future gets a new epoch.
  * - clean: a scanned partition forgets its older epochs, even if some slot still learns.
  *
@@ -37,7 +37,7 @@ struct sherd_succession_env {
     bool full[SHERD_NODES_MAX];    /* for vacate_after_ms */
     bool roomy[SHERD_NODES_MAX];   /* alive, and not full just now */
     bool refuses[SHERD_NODES_MAX]; /* its store took no changes for vacate_after_ms */
-    bool out[SHERD_NODES_MAX];     /* silent, or behind, for vacate_after_ms */
+    bool out[SHERD_NODES_MAX];     /* silent, or behind, for vacate_after_ms; less if it drains */
     bool missed[SHERD_NODES_MAX];  /* `out`, or down for cache_after_ms */
     bool excused[SHERD_NODES_MAX]; /* it has a disk, and is `missed`, but not yet for move_after_ms
                                     */
@@ -81,7 +81,13 @@ bool sherd_succession_suffices(const struct sherd_membership *m, const struct sh
 bool sherd_succession_can_salvage(const struct sherd_membership *m, uint16_t index, uint32_t voters,
                                   const bool *nodes);
 
-/* Carries the plan out in `next`, a copy of the map that already has its new version and nodes. */
+/* Begins a new epoch of `p`, a partition of `next`, for its present voters. `reset`: the older ones
+ * are forgotten. */
+void sherd_succession_open_epoch(const struct sherd_map *next, struct sherd_partition *p,
+                                 bool reset);
+
+/* Carries the plan out in `next`, a copy of the map that already has its new version and nodes.
+ * That ends the partition's planned move. */
 void sherd_succession_apply(struct sherd_map *next, uint16_t index,
                             const struct sherd_succession *plan);
 

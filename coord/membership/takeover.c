@@ -129,6 +129,8 @@ void sherd_takeover_conclude(const struct sherd_membership *m)
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
         /* A map that was missed may have begun a later epoch, which the survivors do not know. */
         m->next->partitions[i].salvage = false;
+        /* Or it may have thawed a move, whose target still says that its copy is complete. */
+        m->next->partitions[i].move = (struct sherd_move){0};
         if (!m->map->partitions[i].lost && !sherd_takeover_is_vouched_for(m, i, sealers))
             m->next->partitions[i].lost = 1;
     }
