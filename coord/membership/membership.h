@@ -19,8 +19,10 @@
 
 #include <sherd/base.h>
 
+#include "coord/balance/balance.h"
 #include "coord/map/map.h"
 #include "coord/membership/audit.h"
+#include "coord/membership/move_state.h"
 #include "coord/wire/message.h"
 
 enum {
@@ -56,7 +58,9 @@ struct sherd_report {
     struct sherd_settings configured; /* the shared settings in its configuration */
     /* Work finished in the epoch that the partition has in map_version. The node clears these bits
      * of a partition when it seals a map in which the partition has another epoch, or gives the
-     * node another incarnation there; a map that changes neither leaves them. */
+     * node another incarnation there; a map that changes neither leaves them. The target of a
+     * move sets `rebuilt` when it has nearly caught up, and `scanned` when its copy equals the
+     * frozen holder's records. It clears both when the move is frozen or thawed, too. */
     uint8_t rebuilt[SHERD_PARTITIONS / 8]; /* I am learner there, and hold every shard */
     uint8_t scanned[SHERD_PARTITIONS / 8]; /* I scanned it (PROTOCOL 7.6) */
     /* I was rebuilt there before a restart, and lack what came while I was down until I am again.
@@ -153,6 +157,7 @@ struct sherd_membership_config {
     bool provisional;         /* the file is lost: the map, if any, is a node's (takeover.h) */
     bool republish;           /* the owner changed nodes[] of the map it gave (more nodes, other
                                  endpoints, zones, weights): say so in a new map */
+    bool rebalances;          /* start the planned moves that even out the nodes (move.h) */
     uint64_t cluster;         /* random id for the first map */
 };
 
@@ -190,7 +195,9 @@ struct sherd_membership {
     uint16_t audit_count;                   /* of `audits`, that are not NONE */
     uint64_t last_audit;                    /* id */
     struct sherd_audit audits[SHERD_PARTITIONS];
+    struct sherd_move_state moves;
     struct sherd_member members[SHERD_NODES_MAX];
+    struct sherd_balance balance; /* valid if moves.is_planned */
 };
 
 /* `map` is the one read from the keeper's file, or a node's (`provisional`), or one with version 0
