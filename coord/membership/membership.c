@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "coord/base/assert.h"
+#include "coord/membership/move.h"
 #include "coord/membership/namespaces.h"
 #include "coord/membership/newcomer.h"
 #include "coord/membership/seal.h"
@@ -90,11 +91,11 @@ static void note_forgotten(struct sherd_membership *m, const struct sherd_report
     }
     if (r->map_version != m->map->version) return;
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
-        int slot = -1;
+        uint32_t incarnation = 0;
         if (r->forgotten[i / 8] >> i % 8 & 1)
-            slot = sherd_partition_slot_of(&m->map->partitions[i], r->node);
-        if (slot < 0 || member->forgotten[i] == m->map->partitions[i].incarnation[slot]) continue;
-        member->forgotten[i] = m->map->partitions[i].incarnation[slot];
+            incarnation = sherd_partition_incarnation_of(&m->map->partitions[i], r->node);
+        if (incarnation == 0 || member->forgotten[i] == incarnation) continue;
+        member->forgotten[i] = incarnation;
         m->loss_ms = m->now_ms;
     }
 }
@@ -395,6 +396,7 @@ int sherd_membership_step(struct sherd_membership *m, uint64_t now_ms)
 {
     struct sherd_succession_env env;
     struct sherd_succession plan;
+    struct sherd_move_plan moves;
 
     if (m->batch_ms == 0) m->batch_ms = m->map_ms = now_ms;
     pass_time(m, now_ms);
@@ -409,7 +411,9 @@ int sherd_membership_step(struct sherd_membership *m, uint64_t now_ms)
         env.is_stuck = true;
     if (!sherd_namespaces_can_change(m, env.alive)) m->change.action = 0;
     note_audits(m, &env);
-    if (!is_due(&env)) {
+    if (sherd_move_plan(m, &env, &moves)) {
+        env.paced |= moves.may_clean;
+    } else if (!is_due(&env)) {
         m->due_ms = 0;
         return 0;
     }
@@ -424,6 +428,7 @@ int sherd_membership_step(struct sherd_membership *m, uint64_t now_ms)
         sherd_succession_apply(m->next, i, &plan);
         m->is_batch |= plan.clean || (plan.voters & m->map->partitions[i].learners) != 0;
     }
+    sherd_move_apply(m, &moves);
     sherd_namespaces_change(m, env.alive);
     if (!makes_or_drops(&m->change) && m->made_or_dropped <= m->map->live)
         m->next->live = live_of(m->next);
@@ -433,6 +438,7 @@ int sherd_membership_step(struct sherd_membership *m, uint64_t now_ms)
 void sherd_membership_commit(struct sherd_membership *m)
 {
     SHERD_ASSERT(m->next->version == m->map->version + 1);
+    sherd_move_commit(m);
     sherd_map_copy(m->map, m->next);
     note_holders(m);
     m->map_ms = m->now_ms;
