@@ -15,6 +15,7 @@
 #include "tests/simulation/scenarios/audit.h"
 #include "tests/simulation/scenarios/expiry.h"
 #include "tests/simulation/scenarios/feed.h"
+#include "tests/simulation/scenarios/moves.h"
 #include "tests/simulation/scenarios/namespaces.h"
 #include "tests/simulation/scenarios/rights.h"
 #include "tests/simulation/scenarios/settled.h"
@@ -138,6 +139,7 @@ static void draw_sizes(struct sim_cluster *c)
     if (c->config.full_cache) c->plan.storm_ms += SIM_CACHE_STORM_MS;
     c->default_partitions = c->partitions;
     if (c->config.namespaces) sim_namespaces_plan(c);
+    sim_moves_plan(c);
     if (!large) return;
     c->plan.first_ms = c->plan.first_ms * 5 / 2;
     c->plan.storm_ms = c->plan.storm_ms * 5 / 2;
@@ -377,6 +379,7 @@ static void storm(struct sim_cluster *c, uint64_t time_ms)
     if (c->config.straddle) run_for(c, sim_straddle_storm(c));
     c->is_staged = false;
     if (c->config.namespaces) sim_namespaces_change(c);
+    if (c->plan.moves) sim_moves_drain(c);
     sim_rights_start(c);
     call(c, 0);
     sim_faults_start(c);
@@ -693,6 +696,7 @@ void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
         sim_weather_trace(c);
     }
     if (!c->world.failed) storm(c, c->plan.storm_ms);
+    sim_moves_end(c);
     if (!c->world.failed && config->rack && sim_below(&c->world, 4) == 0) fail_in_turn(c);
     if (!c->world.failed && config->rights && config->seed % 3 == 0) meet_limits(c);
     if (!c->world.failed && config->seed % 16 == 0) stay_full(c);

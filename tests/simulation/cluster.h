@@ -49,40 +49,41 @@ enum {
 
 /* How rough one schedule is; drawn anew for each. X(name, unit or meaning, what it is); each can be
  * turned off by itself when a schedule is made shorter (shrink.h). */
-#define SIM_WEATHER_MAP(X)                                                               \
-    X(loss, "per million", "messages lost")                                              \
-    X(repeat, "per million", "messages repeated")                                        \
-    X(late, "per million", "messages late")                                              \
-    X(bad, "per million", "requests of one kind lost")                                   \
-    X(stop, "weight", "servers stop, and come back with their state")                    \
-    X(wipe, "weight", "servers stop, and come back without their state")                 \
-    X(pause, "weight", "servers paused")                                                 \
-    X(cut, "weight", "links cut, one way, both ways, or all of a machine")               \
-    X(halves, "weight", "the network falls into two halves")                             \
-    X(freeze, "weight", "clients and daemons paused")                                    \
-    X(die, "weight", "clients die")                                                      \
-    X(jump, "weight", "clocks jump")                                                     \
-    X(fill, "weight", "stores full for a while")                                         \
-    X(keeper, "weight", "the keeper stops")                                              \
-    X(keeper_dies, "per million", "the keeper stops between a map's SEAL and its LIVE")  \
-    X(keeper_slow, "us", "... or says LIVE late")                                        \
-    X(keeper_lost, "per million", "keepers that stop, and lose their file")              \
-    X(full, "per million", "PREPAREs that find no room")                                 \
-    X(no_memory, "per million", "allocations that fail")                                 \
-    X(rot, "per million", "shards read from one node that come with a flipped bit")      \
-    X(corrupt, "per million", "values that come out with a wrong checksum")              \
-    X(shed, "per million", "chance that parity of a value goes, ten times a second")     \
-    X(evict, "per million", "chance that a node evicts a value, ten times a second")     \
-    X(pressed, "per million", "... or frees one early that has expired")                 \
-    X(skew_ms, "ms", "clocks differ by up to this")                                      \
-    X(quorum, "per million", "writes answered at q ACKs")                                \
-    X(damage, "weight", "what a server remembers of a partition is damaged")             \
-    X(crowded, "per million", "READs and PROMISEs that find no room in the reply")       \
-    X(patient, "per million", "steps that take a silent node for one with a long queue") \
-    X(garble, "per million", "shards of which a bit flips on their way")                 \
-    X(namespaces, "weight", "namespaces are made and dropped")                           \
-    X(keeper_deposed, "weight", "the keeper loses its lease, and does not know")         \
-    X(keeper_doubts, "per million", "swaps of the keeper's record with an unknown result")
+#define SIM_WEATHER_MAP(X)                                                                 \
+    X(loss, "per million", "messages lost")                                                \
+    X(repeat, "per million", "messages repeated")                                          \
+    X(late, "per million", "messages late")                                                \
+    X(bad, "per million", "requests of one kind lost")                                     \
+    X(stop, "weight", "servers stop, and come back with their state")                      \
+    X(wipe, "weight", "servers stop, and come back without their state")                   \
+    X(pause, "weight", "servers paused")                                                   \
+    X(cut, "weight", "links cut, one way, both ways, or all of a machine")                 \
+    X(halves, "weight", "the network falls into two halves")                               \
+    X(freeze, "weight", "clients and daemons paused")                                      \
+    X(die, "weight", "clients die")                                                        \
+    X(jump, "weight", "clocks jump")                                                       \
+    X(fill, "weight", "stores full for a while")                                           \
+    X(keeper, "weight", "the keeper stops")                                                \
+    X(keeper_dies, "per million", "the keeper stops between a map's SEAL and its LIVE")    \
+    X(keeper_slow, "us", "... or says LIVE late")                                          \
+    X(keeper_lost, "per million", "keepers that stop, and lose their file")                \
+    X(full, "per million", "PREPAREs that find no room")                                   \
+    X(no_memory, "per million", "allocations that fail")                                   \
+    X(rot, "per million", "shards read from one node that come with a flipped bit")        \
+    X(corrupt, "per million", "values that come out with a wrong checksum")                \
+    X(shed, "per million", "chance that parity of a value goes, ten times a second")       \
+    X(evict, "per million", "chance that a node evicts a value, ten times a second")       \
+    X(pressed, "per million", "... or frees one early that has expired")                   \
+    X(skew_ms, "ms", "clocks differ by up to this")                                        \
+    X(quorum, "per million", "writes answered at q ACKs")                                  \
+    X(damage, "weight", "what a server remembers of a partition is damaged")               \
+    X(crowded, "per million", "READs and PROMISEs that find no room in the reply")         \
+    X(patient, "per million", "steps that take a silent node for one with a long queue")   \
+    X(garble, "per million", "shards of which a bit flips on their way")                   \
+    X(namespaces, "weight", "namespaces are made and dropped")                             \
+    X(keeper_deposed, "weight", "the keeper loses its lease, and does not know")           \
+    X(keeper_doubts, "per million", "swaps of the keeper's record with an unknown result") \
+    X(drain, "weight", "nodes are drained, or get their share back")
 
 enum sim_weather_kind {
 #define X(name, unit, text) SIM_WEATHER_##name,
@@ -143,6 +144,7 @@ struct sim_config {
     bool namespaces;             /* are made and dropped (namespaces.h) */
     bool uploads;                /* some values are large ones (uploads.h) */
     bool rights;                 /* clients have limited rights, which change (rights.h) */
+    bool moves;                  /* slots move in every schedule, not just in some (moves.h) */
     bool trace;
     bool quiet;                    /* prints no history of a failure */
     const struct sim_skips *skips; /* NULL: none */
@@ -292,6 +294,14 @@ struct sim_job {
     bool running;           /* an operation is */
 };
 
+/* A move's target copies the records of a partition, one at a time (actors/mirror.h). */
+struct sim_mirror {
+    uint64_t id; /* of the request under way; 0: none */
+    uint64_t give_up_us;
+    uint32_t incarnation, frozen_in; /* of the move, when the pass began */
+    uint8_t key;                     /* the next one of the pass */
+};
+
 /* A large table, of which a schedule uses little: only that is cleared. */
 struct sim_sessions {
     struct sherd_sessions table;
@@ -323,6 +333,7 @@ struct sim_node {
     /* the daemon */
     struct sim_client daemon;
     struct sim_job jobs[SIM_PARTITIONS_MAX];
+    struct sim_mirror mirrors[SIM_PARTITIONS_MAX];
     struct sim_forget forgets[SIM_NAMES_MAX];
     uint64_t swept_us[SIM_NAMES_MAX];     /* when to look after a record again */
     struct sim_cell cells[SIM_NAMES_MAX]; /* the last: those of records are cleared when used */
@@ -413,6 +424,12 @@ struct sim_network {
     X(takeovers_behind, "... that missed the newest")               \
     X(orphans, "servers wiped for a map that was missed")           \
     X(epochs, "maps")                                               \
+    X(drains, "nodes drained or let in")                            \
+    X(moves, "moves begun")                                         \
+    X(moves_frozen, "... frozen")                                   \
+    X(moves_thawed, "... thawed")                                   \
+    X(moves_done, "... handed over")                                \
+    X(moves_in_storm, "... while faults went on")                   \
     X(made, "namespaces made")                                      \
     X(dropped, "namespaces dropped")                                \
     X(judged, "judged in all respects")                             \
@@ -460,6 +477,7 @@ struct sim_counts {
 
 /* What a schedule consists of. */
 struct sim_plan {
+    bool moves; /* nodes are drained and let in, and slots move (scenarios/moves.h) */
     bool pause; /* a first storm, and minutes of nothing before the second */
     bool lose;  /* a first storm, and then as many lose their state at once as may (PROTOCOL 9.2) */
     bool away;  /* after a storm first only as many nodes come back as are needed (PROTOCOL 9.3) */
@@ -493,6 +511,7 @@ struct sim_cluster {
     bool accepts_no_loss;   /* the operator waits for nodes to return */
     bool is_staged;         /* a scene is played, which bad luck and other scenes would spoil */
     uint8_t wipes;
+    uint32_t draining;                         /* nodes, as the operator wants it */
     uint32_t away;                             /* nodes that are not back yet, in the calm */
     uint32_t call_count, fault_count;          /* drawn so far: their numbers */
     uint64_t begun[SIM_SKIPS_MAX / 64];        /* calls that came to something */

@@ -2,6 +2,7 @@
  *
  * Usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] [--rack]
  *                        [--straddle] [--expiry] [--cache] [--namespaces] [--uploads] [--rights]
+ *                        [--moves]
  *                        [--trace] [--shrink]
  * A failing schedule prints its seed and the command that replays it alone, and is then made short
  * and told as a story (--shrink does that for a schedule that is known to fail).
@@ -23,14 +24,15 @@ enum { RUNS_MAX = 1 << 30 };
 struct options {
     uint64_t seed, runs;
     unsigned k, m;
-    bool large, takeover, rack, straddle, expiry, cache, namespaces, uploads, rights, trace, shrink;
+    bool large, takeover, rack, straddle, expiry, cache, namespaces, uploads, rights, moves, trace,
+        shrink;
 };
 
 static int usage(FILE *to)
 {
     fprintf(to, "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] "
                 "[--rack] [--straddle] [--expiry] [--cache] [--namespaces] [--uploads] [--rights] "
-                "[--trace] [--shrink]\n");
+                "[--moves] [--trace] [--shrink]\n");
     return to == stdout ? 0 : 2;
 }
 
@@ -66,6 +68,7 @@ static bool parse_option(int c, struct options *o)
     case 'n': return o->namespaces = true;
     case 'u': return o->uploads = true;
     case 'i': return o->rights = true;
+    case 'm': return o->moves = true;
     case 't': return o->trace = true;
     case 'k': return o->shrink = true;
     default: return false;
@@ -87,6 +90,7 @@ static bool parse(int argc, char **argv, struct options *o)
         {"namespaces", no_argument,       NULL, 'n'},
         {"uploads",    no_argument,       NULL, 'u'},
         {"rights",     no_argument,       NULL, 'i'},
+        {"moves",      no_argument,       NULL, 'm'},
         {"trace",      no_argument,       NULL, 't'},
         {"shrink",     no_argument,       NULL, 'k'},
         {NULL,         0,                 NULL, 0  }
@@ -118,6 +122,7 @@ static void print_modes(const struct options *o, const char *before)
     if (o->namespaces) printf("%snamespaces", before);
     if (o->uploads) printf("%suploads", before);
     if (o->rights) printf("%srights", before);
+    if (o->moves) printf("%smoves", before);
 }
 
 static void print_counts(const struct sim_counts *n, const struct options *o)
@@ -188,6 +193,7 @@ static bool run(const struct options *o, struct sim_code code, struct sim_code o
                                     .namespaces = o->namespaces,
                                     .uploads = o->uploads,
                                     .rights = o->rights,
+                                    .moves = o->moves,
                                     .trace = o->trace,
                                     .checker = checker};
         sim_cluster_run(c, &config, counts);

@@ -44,7 +44,8 @@ static void tidy(struct sim_node *n, uint8_t key)
     struct sherd_participant_env env;
 
     if (!sherd_record_has_bounds(record) || mine->incarnation == 0 ||
-        n->full_until_us > c->world.now_us || sim_below(&c->world, 4) != 0)
+        sherd_partition_state_is_frozen(mine) || n->full_until_us > c->world.now_us ||
+        sim_below(&c->world, 4) != 0)
         return;
     if (record->count == 0 &&
         sherd_pause_ms(&n->pause, c->world.now_us / SIM_MS) == SHERD_COLLECT_PAUSE_MS)

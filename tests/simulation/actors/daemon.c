@@ -436,6 +436,9 @@ void sim_daemon_tick(struct sim_node *n)
     }
     for (uint8_t key = 0; key < c->names; key++) {
         const struct sim_cell *cell = &n->cells[key];
+        const struct sherd_partition_state *mine = &n->states[sim_partition_of(c, key)];
+
+        if (mine->incoming != 0 || sherd_partition_state_is_frozen(mine)) continue;
         sim_expiry_strip(n, key);
         sim_collector_look(n, key);
         if (is_busy(n, key) || try_shed(n, key) || try_evict(n, key)) continue;

@@ -10,6 +10,7 @@
 #include "tests/simulation/faults/losses.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/scenarios/audit.h"
+#include "tests/simulation/scenarios/moves.h"
 #include "tests/simulation/scenarios/namespaces.h"
 #include "tests/simulation/scenarios/straddle.h"
 #include "tests/simulation/scenarios/transactions.h"
@@ -65,6 +66,7 @@ static bool make_public(struct sim_keeper *k, struct sim_record record)
     const struct sim_map *map = sim_map_of(c, record.bytes);
 
     if (!map) return false;
+    if (c->keeper.file) sim_moves_note_map(c, c->keeper.file->map, map->map);
     c->keeper.file = k->held = map;
     k->is_file_lost = false;
     c->counts->epochs++;
@@ -183,6 +185,7 @@ static void take_up(struct sim_keeper *k, const struct sim_map *map)
         .vacate_after_ms = k->cluster->vacate_ms,
         .move_after_ms = k->cluster->vacate_ms * (k->cluster->config.seed % 3 == 0 ? 2 : 1),
         .cache_after_ms = cache_after_ms(k->cluster),
+        .rebalances = k->cluster->plan.moves,
         .init = !k->file,
         .provisional = k->is_file_lost,
         .cluster = SIM_CLUSTER_ID};
@@ -246,6 +249,7 @@ static bool step(struct sim_keeper *k)
 {
     if (!k->is_file_lost && k->live < k->map->live) return announce(k);
     sim_audit_all(k);
+    sim_moves_tell_keeper(k);
     switch (sherd_membership_step(&k->machine, now_ms(k))) {
     case SHERD_MEMBERSHIP_PUBLISH: return publish(k);
     case SHERD_MEMBERSHIP_LIVE: return announce(k);

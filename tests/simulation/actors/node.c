@@ -7,6 +7,7 @@
 #include "tests/simulation/actors/collector.h"
 #include "tests/simulation/actors/daemon.h"
 #include "tests/simulation/actors/engine.h"
+#include "tests/simulation/actors/mirror.h"
 #include "tests/simulation/faults/clocks.h"
 #include "tests/simulation/faults/losses.h"
 #include "tests/simulation/network.h"
@@ -66,7 +67,7 @@ static void carry_out(const struct sherd_change *change, const struct sherd_requ
     }
 }
 
-static bool is_same(const struct sherd_record *a, const struct sherd_record *b)
+bool sim_record_is_same(const struct sherd_record *a, const struct sherd_record *b)
 {
     if (a->count != b->count || !sherd_ballot_equal(a->promised, b->promised) ||
         !sherd_ballot_equal(a->refused, b->refused))
@@ -108,6 +109,8 @@ static void keep(struct sim_cell *cell, const struct sherd_record *record)
         shard->data = cell->room[i];
     }
 }
+
+void sim_cell_copy(struct sim_cell *to, const struct sim_cell *from) { keep(to, &from->record); }
 
 /* ---- requests to one key ---- */
 
@@ -165,13 +168,13 @@ static void refuse(struct sim_node *n, uint8_t from, const struct sherd_envelope
     answer(n, from, e, r, &a);
 }
 
-static bool refuses_changes(const struct sim_node *n)
+bool sim_node_refuses_changes(const struct sim_node *n)
 {
     return n->cannot_write && n->full_until_us > n->cluster->world.now_us;
 }
 
 /* Some lives always say so: a learner is rarely full for long enough to be replaced. */
-static bool says_full(const struct sim_node *n)
+bool sim_node_says_full(const struct sim_node *n)
 {
     return n->full_until_us > n->cluster->world.now_us || n->incarnation % 3 == 0;
 }
@@ -181,7 +184,7 @@ static bool is_full(struct sim_node *n, const struct sherd_request *r,
 {
     struct sim_cluster *c = n->cluster;
 
-    if (refuses_changes(n)) return true;
+    if (sim_node_refuses_changes(n)) return true;
     if (r->kind != SHERD_PREPARE && r->kind != SHERD_ABORT && r->kind != SHERD_PROMISE &&
         r->kind != SHERD_INSERT)
         return false;
@@ -234,7 +237,7 @@ static struct sherd_participant_env env_of(struct sim_node *n, const struct sher
 static bool has_no_memory(struct sim_node *n, const struct sherd_change *change)
 {
     if (!sherd_change_is_any(change)) return false;
-    if (refuses_changes(n)) return true;
+    if (sim_node_refuses_changes(n)) return true;
     if (!sim_bad_luck(n->cluster, n->cluster->weather.no_memory)) return false;
     n->cluster->counts->no_memory++;
     return true;
@@ -289,7 +292,7 @@ static bool serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
         (a.reason == SHERD_REASON_FULL || a.reason == SHERD_REASON_STORE_FULL))
         a.flags |= SHERD_ANSWER_BUSY; /* it is evicting */
     carry_out(&change, r, &record, &copy);
-    if (!is_same(&record, &copy))
+    if (!sim_record_is_same(&record, &copy))
         sim_fail(&c->world, "the change of message %u does not say what became of the record",
                  r->kind);
     if (has_no_memory(n, &change)) return false;
@@ -329,7 +332,7 @@ static void serve_batch(struct sim_node *n, uint8_t from, const struct sherd_env
     struct sherd_request r;
     size_t at = 0;
 
-    if (refuses_changes(n) || !sherd_collect_begin(state, batch) ||
+    if (sim_node_refuses_changes(n) || !sherd_collect_begin(state, batch) ||
         !sherd_collect_next(batch, &at, &r))
         return;
 
@@ -361,7 +364,7 @@ static void seal(struct sim_node *n, struct sherd_bytes body)
     uint64_t version = n->all.version;
     int rc = 0;
 
-    if (!map || refuses_changes(n) || sim_bad_luck(c, c->weather.no_memory)) return;
+    if (!map || sim_node_refuses_changes(n) || sim_bad_luck(c, c->weather.no_memory)) return;
     memcpy(before, n->states, sizeof(before));
     rc = sherd_partitions_seal(&n->all, map->map, map->hash, drop);
     if (rc == -EPROTO && map->map->term == n->all.term)
@@ -371,11 +374,9 @@ static void seal(struct sim_node *n, struct sherd_bytes body)
     sim_trace(&c->world, "node %u: sealed map %u", n->id, (unsigned)n->all.version);
     for (uint16_t i = 0; i < c->partitions; i++) {
         if (bit_of(drop, i)) drop_partition(n, i);
-        if (before[i].epoch == n->states[i].epoch &&
-            before[i].incarnation == n->states[i].incarnation)
-            continue;
-        clear_work(n, i);
+        if (!sherd_partition_state_keeps_work(&before[i], &n->states[i])) clear_work(n, i);
     }
+    sim_mirror_look(n);
     sim_client_take_map(&n->daemon, map);
     sim_node_report(n);
 }
@@ -387,7 +388,7 @@ static bool list_key(struct sim_node *n, uint8_t key, struct sherd_writer_buffer
     int rc = 0;
 
     copy_record(&record, &n->cells[key].record);
-    if (sherd_record_show(&record) != 0 && refuses_changes(n)) return false;
+    if (sherd_record_show(&record) != 0 && sim_node_refuses_changes(n)) return false;
     sherd_record_show(&n->cells[key].record);
     for (uint8_t i = 0; i < record.count; i++)
         record.entries[i].shard = (struct sherd_bytes){NULL, 0};
@@ -550,8 +551,8 @@ void sim_node_report(struct sim_node *n)
                                   .serial = n->cluster->config.seed % 5 != 0, /* it has a disk */
                                   .term = n->all.term,
                                   .partitions = n->cluster->partitions,
-                                  .refuses = refuses_changes(n),
-                                  .is_full = says_full(n)};
+                                  .refuses = sim_node_refuses_changes(n),
+                                  .is_full = sim_node_says_full(n)};
     struct sherd_envelope e = {.type = SHERD_REQUESTS, .count = 1};
     struct sherd_request r = {
         .kind = SHERD_HEARTBEAT, .shard_frame = -1, .body = {room, 0}
@@ -578,7 +579,9 @@ static void tick(void *context, uint64_t started)
 
     if (!n->up || n->started != started) return;
     if (n->frozen_until_us <= n->cluster->world.now_us) {
+        sherd_partitions_tick(&n->all, n->cluster->world.now_us / SIM_MS);
         sim_node_report(n);
+        sim_mirror_look(n);
         sim_contention_hand_out_turns(n);
         sim_daemon_tick(n);
     }
@@ -620,6 +623,9 @@ void sim_node_stop(struct sim_node *n)
     n->up = false;
     memset(n->rebuilt, 0, sizeof(n->rebuilt));
     memset(n->scanned, 0, sizeof(n->scanned));
+    memset(n->mirrors, 0, sizeof(n->mirrors));
+    n->all.resumed_in = 0;
+    n->all.resume_ms = 0;
     sim_daemon_stop(n);
 }
 

@@ -12,5 +12,11 @@ void sim_node_receive(struct sim_node *n, uint8_t from, struct sherd_bytes frame
 
 /* Tells the keeper what is. */
 void sim_node_report(struct sim_node *n);
+/* Whether its store takes no change at all just now. */
+bool sim_node_refuses_changes(const struct sim_node *n);
+bool sim_node_says_full(const struct sim_node *n);
+bool sim_record_is_same(const struct sherd_record *a, const struct sherd_record *b);
+/* Copies the record with its shards, and nothing else. */
+void sim_cell_copy(struct sim_cell *to, const struct sim_cell *from);
 
 #endif

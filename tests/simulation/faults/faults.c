@@ -8,6 +8,7 @@
 #include "tests/simulation/faults/clocks.h"
 #include "tests/simulation/faults/losses.h"
 #include "tests/simulation/network.h"
+#include "tests/simulation/scenarios/moves.h"
 #include "tests/simulation/scenarios/namespaces.h"
 #include "tests/simulation/story.h"
 
@@ -145,7 +146,7 @@ static void wipe_node(struct sim_cluster *c)
 
 void sim_faults_forget(struct sim_cluster *c, uint8_t node, uint16_t partition)
 {
-    if (c->node[node].states[partition].incarnation == 0) return;
+    if (sherd_partition_state_stored(&c->node[node].states[partition]) == 0) return;
     if (sim_losses_danger_there(c, partition, node) != SIM_SAFE) c->lossy = true;
     c->counts->damages++;
     sim_node_forget(&c->node[node], partition);
@@ -159,7 +160,9 @@ static void damage_partition(struct sim_cluster *c)
     enum sim_danger danger = sim_losses_danger_there(c, partition, node);
 
     if (danger == SIM_FORBIDDEN || (danger == SIM_LOSSY && c->weather.gentle)) return;
-    if (c->wipes == wipes_max(c) || c->node[node].states[partition].incarnation == 0) return;
+    if (c->wipes == wipes_max(c) ||
+        sherd_partition_state_stored(&c->node[node].states[partition]) == 0)
+        return;
     c->wipes++;
     sim_faults_forget(c, node, partition);
 }
@@ -425,6 +428,7 @@ static void go_wrong(struct sim_cluster *c)
         {w->damage,         damage_partition     },
         {w->namespaces,     sim_namespaces_change},
         {w->keeper_deposed, depose_keeper        },
+        {w->drain,          sim_moves_drain      },
     };
     size_t count = sizeof(faults) / sizeof(faults[0]);
     uint64_t total = 0, at = 0;
@@ -472,7 +476,8 @@ static bool can_do_without(const struct sim_cluster *c, uint32_t nodes)
             for (uint32_t rest = x->voters; rest; rest &= rest - 1) {
                 uint8_t slot = sherd_slots_first(rest);
                 left = (uint8_t)(left + (sim_losses_is_intact(c, i, p, x, slot) &&
-                                         !(nodes >> x->node[slot] & 1)));
+                                         !(nodes >> x->node[slot] & 1) &&
+                                         !(nodes >> p->node[slot] & 1)));
             }
             if (left < sherd_quorum_of(sherd_slots_count(x->voters), p->k).q) return false;
         }

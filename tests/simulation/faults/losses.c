@@ -8,13 +8,14 @@ bool sim_losses_is_intact(const struct sim_cluster *c, uint16_t partition,
                           const struct sherd_partition *p, const struct sherd_epoch *x,
                           uint8_t slot)
 {
-    uint16_t node = x->node[slot];
+    uint16_t node = p->node[slot]; /* after a move, not the one that voted in `x` */
     const struct sim_node *n = &c->node[node];
     const struct sherd_partition_state *state = &n->states[partition];
 
-    if (p->node[slot] != node || p->incarnation[slot] != x->incarnation[slot]) return false;
+    if (p->incarnation[slot] != x->incarnation[slot]) return false;
     if (!sherd_map_descends(c->keeper.file->map, n->all.term, n->all.version)) return false;
-    if (n->all.version >= x->epoch) return state->incarnation == x->incarnation[slot];
+    if (n->all.version >= x->epoch)
+        return sherd_partition_state_stored(state) == x->incarnation[slot];
     /* It has yet to seal the map that began this epoch, and is still the life that is named there.
      */
     return sim_map_find(c, x->epoch)->nodes[node].incarnation == n->incarnation &&
@@ -32,14 +33,19 @@ static int to_spare(const struct sim_cluster *c, uint16_t partition,
 
     for (uint32_t rest = x->voters; rest; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        bool rots = c->weather.rot != 0 && x->node[slot] == c->weather.rotten;
+        bool rots = c->weather.rot != 0 && p->node[slot] == c->weather.rotten;
         if (rots || !sim_losses_is_intact(c, partition, p, x, slot)) left--;
     }
     return left;
 }
 
-static bool is_voter(const struct sherd_epoch *x, uint8_t node)
+/* Also a node that has inherited the votes of a slot, or may do so before its loss is known. */
+static bool is_voter(const struct sherd_partition *p, const struct sherd_epoch *x, uint8_t node)
 {
+    int slot = sherd_partition_slot_of(p, node);
+
+    if (p->move.incarnation != 0 && p->move.target == node) return true;
+    if (slot >= 0 && x->incarnation[slot] == p->incarnation[slot]) return true;
     for (uint32_t rest = x->voters; rest; rest &= rest - 1)
         if (x->node[sherd_slots_first(rest)] == node) return true;
     return false;
@@ -53,11 +59,13 @@ enum sim_danger sim_losses_danger_there(const struct sim_cluster *c, uint16_t pa
     uint8_t intact = 0;
 
     for (uint32_t j = 0; j < p->open_count; j++)
-        if (is_voter(&p->open[j], node) && to_spare(c, partition, p, &p->open[j]) < 1)
+        if (is_voter(p, &p->open[j], node) && to_spare(c, partition, p, &p->open[j]) < 1)
             danger = SIM_LOSSY;
     for (uint32_t rest = p->voters; rest; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        if (p->node[slot] != node &&
+        bool is_heir = p->move.incarnation != 0 && p->move.slot == slot && p->move.target == node;
+
+        if (p->node[slot] != node && !is_heir &&
             sim_losses_is_intact(c, partition, p, &p->open[p->open_count - 1], slot))
             intact++;
     }

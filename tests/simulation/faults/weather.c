@@ -94,6 +94,14 @@ static void make_way_for_a_cache(struct sim_world *w, struct sim_weather *weathe
     weather->skew_ms = PICK(w, 0, 5, 2000, 8000);
 }
 
+/* So few calls that the histories have room until a hand-over, which brings calls of its own. */
+static void make_way_for_moves(struct sim_world *w, struct sim_weather *weather)
+{
+    weather->drain = PICK(w, 1, 3);
+    weather->gap_us = MAX(weather->gap_us, 40 * SIM_MS);
+    weather->fault_us = MAX(weather->fault_us, 100 * SIM_MS);
+}
+
 static void turn_off(struct sim_weather *w, uint64_t kinds)
 {
 #define X(name, unit, text) \
@@ -135,6 +143,7 @@ void sim_weather_draw(struct sim_cluster *c, unsigned storm)
     c->weather.garble = PICK(w, 0, 0, 0, 0, 0, 0, 30000, 300000);
     c->weather.keeper_deposed = PICK(w, 0, 0, 0, 1, 4);
     c->weather.keeper_doubts = PICK(w, 0, 0, 0, 100000, 400000);
+    if (c->plan.moves) make_way_for_moves(w, &c->weather);
     sim_leave(w, saved);
     if (c->config.skips) turn_off(&c->weather, c->config.skips->weather);
 }

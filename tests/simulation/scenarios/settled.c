@@ -1,5 +1,6 @@
 #include "tests/simulation/scenarios/settled.h"
 
+#include "tests/simulation/scenarios/moves.h"
 #include "tests/simulation/scenarios/namespaces.h"
 #include "tests/simulation/scenarios/transactions.h"
 #include "tests/simulation/scenarios/uploads.h"
@@ -41,6 +42,8 @@ static bool is_partition_settled(const struct sim_cluster *c, uint16_t i, const 
             n->states[i].incarnation != p->incarnation[slot])
             return false;
     }
+    *why = "a move does not end";
+    if (p->move.incarnation != 0) return false;
     *why = "an epoch is not clean";
     return sherd_partition_is_clean(p);
 }
@@ -92,6 +95,8 @@ bool sim_is_settled(const struct sim_cluster *c, const char **why)
     if (!sim_is_live_everywhere(c) || c->keeper.machine.change.action != 0) return false;
     for (uint16_t i = 0; i < c->partitions; i++)
         if (!is_partition_settled(c, i, why)) return false;
+    *why = "a drained node keeps a slot";
+    if (!sim_moves_are_over(c)) return false;
     for (uint8_t key = 0; key < c->names; key++)
         if (!sim_is_key_settled(c, key, c->undone, why)) return false;
     *why = "the record of a transaction stays";
