@@ -66,6 +66,22 @@ static bool have_all_sealed(const struct sherd_membership *m, const struct sherd
     return true;
 }
 
+/* A node that has handed its slot over has lost nothing, and may be needed as a witness of the old
+ * epoch while the new one is not known to be live (PROTOCOL 7.15). */
+static bool awaits_old_holder(const struct sherd_membership *m, const struct sherd_partition *p)
+{
+    const struct sherd_epoch *x = &p->open[0];
+
+    if (p->open_count < 2 || p->open[1].epoch <= known_live(m)) return false;
+    for (uint32_t rest = x->voters; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+
+        if (x->incarnation[slot] == p->incarnation[slot] && !has_sealed(m, x->node[slot]))
+            return true;
+    }
+    return false;
+}
+
 /* Any r voters of a later takeover must include one of these witnesses. Where the partition is
  * lost, or its epoch not known to be live, any holder may know better. */
 static bool has_quorum(const struct sherd_membership *m, uint16_t index, const bool *sealers)
@@ -86,8 +102,12 @@ uint16_t sherd_takeover_awaited(const struct sherd_membership *m)
 
     if (m->map->version == 0) return m->map->partition_count;
     find_sealers(m, sealers);
-    for (uint16_t i = 0; i < m->map->partition_count; i++)
-        if (!has_quorum(m, i, sealers) && !have_all_sealed(m, &m->map->partitions[i])) awaited++;
+    for (uint16_t i = 0; i < m->map->partition_count; i++) {
+        const struct sherd_partition *p = &m->map->partitions[i];
+
+        if (has_quorum(m, i, sealers)) continue;
+        if (!have_all_sealed(m, p) || awaits_old_holder(m, p)) awaited++;
+    }
     return awaited;
 }
 

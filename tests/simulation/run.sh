@@ -112,6 +112,10 @@ pieces() {
 4+2 500 --rights
 2+2 500 --rights
 1+2 1000 --rights
+4+2 250 --moves
+2+1 500 --moves
+1+2 500 --moves
+1+2 500 --moves --takeover
 8+3 2000
 3+4 4000
 4+2 10500

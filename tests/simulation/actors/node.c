@@ -176,7 +176,8 @@ bool sim_node_refuses_changes(const struct sim_node *n)
 /* Some lives always say so: a learner is rarely full for long enough to be replaced. */
 bool sim_node_says_full(const struct sim_node *n)
 {
-    return n->full_until_us > n->cluster->world.now_us || n->incarnation % 3 == 0;
+    return n->full_until_us > n->cluster->world.now_us ||
+           n->incarnation % (n->cluster->plan.moves ? 15 : 3) == 0;
 }
 
 static bool is_full(struct sim_node *n, const struct sherd_request *r,

@@ -408,7 +408,7 @@ void sim_faults_published(struct sim_cluster *c)
 
 /* ---- time ---- */
 
-static void go_wrong(struct sim_cluster *c)
+void sim_faults_strike(struct sim_cluster *c)
 {
     const struct sim_weather *w = &c->weather;
     const struct {
@@ -456,7 +456,8 @@ static void tick(void *context, uint64_t argument)
     if (c->calm) return;
     saved = sim_enter(&c->world, SIM_STREAM_FAULTS + number);
     gap_us = sim_below(&c->world, 2 * c->weather.fault_us);
-    if (!skips || (number < skips->fault_count && !sim_has_bit(skips->faults, number))) go_wrong(c);
+    if (!skips || (number < skips->fault_count && !sim_has_bit(skips->faults, number)))
+        sim_faults_strike(c);
     sim_leave(&c->world, saved);
     sim_after(&c->world, gap_us, tick, c, 0);
 }
@@ -470,6 +471,9 @@ static bool can_do_without(const struct sim_cluster *c, uint32_t nodes)
 {
     for (uint16_t i = 0; i < c->partitions; i++) {
         const struct sherd_partition *p = &c->keeper.file->map->partitions[i];
+
+        /* It could be handed the slot just as it goes away (PROTOCOL 10). */
+        if (p->move.frozen_in != 0 && (nodes >> p->move.target & 1)) return false;
         for (uint32_t j = 0; j < p->open_count; j++) {
             const struct sherd_epoch *x = &p->open[j];
             uint8_t left = 0;

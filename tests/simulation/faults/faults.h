@@ -34,4 +34,7 @@ void sim_faults_pause(struct sim_cluster *c, uint64_t time_us);
 /* The keeper, which runs, for a while. */
 void sim_faults_stop_keeper(struct sim_cluster *c);
 
+/* One fault of the present weather, now. */
+void sim_faults_strike(struct sim_cluster *c);
+
 #endif

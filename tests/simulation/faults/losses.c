@@ -39,16 +39,24 @@ static int to_spare(const struct sim_cluster *c, uint16_t partition,
     return left;
 }
 
-/* Also a node that has inherited the votes of a slot, or may do so before its loss is known. */
-static bool is_voter(const struct sherd_partition *p, const struct sherd_epoch *x, uint8_t node)
+/* The slot whose votes the node may inherit before the keeper hears of its loss, or -1. */
+static int inherits(const struct sherd_partition *p, uint8_t node)
 {
-    int slot = sherd_partition_slot_of(p, node);
+    return p->move.frozen_in != 0 && p->move.target == node ? p->move.slot : -1;
+}
 
-    if (p->move.incarnation != 0 && p->move.target == node) return true;
-    if (slot >= 0 && x->incarnation[slot] == p->incarnation[slot]) return true;
-    for (uint32_t rest = x->voters; rest; rest &= rest - 1)
-        if (x->node[sherd_slots_first(rest)] == node) return true;
-    return false;
+/* A node that has handed its slot over matters only as a witness in a takeover. */
+static bool is_voter(const struct sim_cluster *c, const struct sherd_partition *p,
+                     const struct sherd_epoch *x, uint8_t node)
+{
+    for (uint32_t rest = x->voters; rest; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        bool is_kept = x->incarnation[slot] == p->incarnation[slot];
+
+        if (is_kept && p->node[slot] == node) return true;
+        if (x->node[slot] == node && (!is_kept || c->config.takeover)) return true;
+    }
+    return inherits(p, node) >= 0;
 }
 
 enum sim_danger sim_losses_danger_there(const struct sim_cluster *c, uint16_t partition,
@@ -59,13 +67,11 @@ enum sim_danger sim_losses_danger_there(const struct sim_cluster *c, uint16_t pa
     uint8_t intact = 0;
 
     for (uint32_t j = 0; j < p->open_count; j++)
-        if (is_voter(p, &p->open[j], node) && to_spare(c, partition, p, &p->open[j]) < 1)
+        if (is_voter(c, p, &p->open[j], node) && to_spare(c, partition, p, &p->open[j]) < 1)
             danger = SIM_LOSSY;
     for (uint32_t rest = p->voters; rest; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        bool is_heir = p->move.incarnation != 0 && p->move.slot == slot && p->move.target == node;
-
-        if (p->node[slot] != node && !is_heir &&
+        if (p->node[slot] != node && inherits(p, node) != slot &&
             sim_losses_is_intact(c, partition, p, &p->open[p->open_count - 1], slot))
             intact++;
     }

@@ -94,12 +94,12 @@ static void make_way_for_a_cache(struct sim_world *w, struct sim_weather *weathe
     weather->skew_ms = PICK(w, 0, 5, 2000, 8000);
 }
 
-/* So few calls that the histories have room until a hand-over, which brings calls of its own. */
+/* So few calls and faults that moves get somewhere. Their steps bring more of both (moves.c). */
 static void make_way_for_moves(struct sim_world *w, struct sim_weather *weather)
 {
-    weather->drain = PICK(w, 1, 3);
-    weather->gap_us = MAX(weather->gap_us, 40 * SIM_MS);
-    weather->fault_us = MAX(weather->fault_us, 100 * SIM_MS);
+    weather->drain = PICK(w, 2, 12);
+    weather->gap_us = PICK(w, 40000, 150000);
+    weather->fault_us = PICK(w, 200000, 1000000, 3000000);
 }
 
 static void turn_off(struct sim_weather *w, uint64_t kinds)

@@ -3,8 +3,9 @@
 #include "coord/membership/takeover.h"
 #include "tests/simulation/actors/load.h"
 #include "tests/simulation/actors/node.h"
+#include "tests/simulation/faults/faults.h"
 
-enum { ODDS = 7, STORM_MS = 2500, BURST_CALLS = 4 };
+enum { ODDS = 11, STORM_MS = 3000, BURST_CALLS = 4 };
 
 void sim_moves_plan(struct sim_cluster *c)
 {
@@ -48,11 +49,29 @@ static void call(void *context, uint64_t argument)
     if (!c->calm && !c->is_staged && !sim_load_is_over(c)) sim_load_call(c);
 }
 
-/* Calls that are under way when the map arrives are the hard ones. */
+static void drain_again(void *context, uint64_t argument)
+{
+    struct sim_cluster *c = context;
+
+    (void)argument;
+    if (!c->calm && !c->is_staged && c->weather.drain != 0) sim_moves_drain(c);
+}
+
+static void strike(void *context, uint64_t argument)
+{
+    struct sim_cluster *c = context;
+
+    (void)argument;
+    if (!c->calm && !c->is_staged) sim_faults_strike(c);
+}
+
+/* Calls and faults that meet the map of a step on its way are the hard ones. */
 static void burst(struct sim_cluster *c)
 {
     for (int i = 0; i < BURST_CALLS; i++)
         sim_after(&c->world, sim_below(&c->world, 3 * c->weather.delay_us), call, c, 0);
+    while (sim_below(&c->world, 2) == 0)
+        sim_after(&c->world, sim_below(&c->world, 12 * c->weather.delay_us), strike, c, 0);
 }
 
 /* Either node may have lost its state since the target reported. */
@@ -80,16 +99,14 @@ static void note_move(struct sim_cluster *c, uint16_t index, const struct sherd_
                   move->slot, index, move->target, move->frozen_in);
     c->counts->moves += !goes_on && move->incarnation != 0;
     c->counts->moves_thawed += goes_on && move->frozen_in < was->frozen_in;
-    if (move->frozen_in > was->frozen_in) {
-        c->counts->moves_frozen++;
-        burst(c);
-    }
+    c->counts->moves_frozen += move->frozen_in > was->frozen_in;
+    if (!goes_on || move->frozen_in != was->frozen_in) burst(c);
     if (was->incarnation == 0 || p->incarnation[was->slot] != was->incarnation) return;
     sim_trace(&c->world, "keeper: slot %u of partition %u is handed over", was->slot, index);
     c->counts->moves_done++;
     c->counts->moves_in_storm += !c->calm;
+    sim_after(&c->world, sim_below(&c->world, SIM_SECOND), drain_again, c, 0);
     judge_copy(c, index, before);
-    burst(c);
 }
 
 void sim_moves_note_map(struct sim_cluster *c, const struct sherd_map *before,
