@@ -18,7 +18,7 @@ enum {
 void sherd_capacity_refresh(struct sherd_capacity *capacity)
 {
     capacity->memory.is_measured = capacity->disk.is_measured = false;
-    for (size_t i = 0; i < SHERD_NAMESPACES_MAX; i++)
+    for (size_t i = 0; i < capacity->caches->partitions->namespaces.count; i++)
         capacity->namespaces[i].is_measured = false;
 }
 

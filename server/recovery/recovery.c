@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "client/base/log.h"
+#include "client/base/sparse.h"
 #include "coord/base/bytes.h"
 #include "coord/map/retained.h"
 #include "server/recovery/pass.h"
@@ -85,7 +86,7 @@ void sherd_recovery_tune(struct sherd_recovery *r, uint64_t rate_bytes, uint64_t
 
 int sherd_recovery_new(uint64_t rate_bytes, uint64_t spare_bytes, struct sherd_recovery **out)
 {
-    struct sherd_recovery *r = calloc(1, sizeof(*r));
+    struct sherd_recovery *r = sherd_sparse_alloc(sizeof(*r));
 
     if (!r) return -ENOMEM;
     sherd_recovery_tune(r, rate_bytes, spare_bytes);

@@ -65,7 +65,8 @@ static void comes_back_as_it_was(void **state)
         assert_int_equal(out.live, in.live);
         assert_true(out.seen == in.seen);
         assert_true(out.serial == in.serial && out.serial_heard == in.serial_heard);
-        assert_memory_equal(out.witnessed, in.witnessed, sizeof(in.witnessed));
+        assert_int_equal(out.node_count, in.node_count);
+        assert_memory_equal(out.witnessed, in.witnessed, in.node_count * sizeof(in.witnessed[0]));
         for (uint16_t p = 0; p < counts[i]; p++)
             assert_true(sherd_ballot_equal(out.floors[p], in.floors[p]) &&
                         out.forgotten[p] == in.forgotten[p] && out.rebuilt[p] == in.rebuilt[p]);
