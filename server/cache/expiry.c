@@ -13,7 +13,6 @@ enum {
 static size_t free_if_expired(struct sherd_expiry *expiry, const struct sherd_store_key *key,
                               const struct sherd_record *record)
 {
-    struct sherd_store *memory = sherd_stores_memory(expiry->stores);
     const struct sherd_entry *e = &record->entries[0];
 
     if (record->count != 1 || !sherd_entry_is_gone_from_cache(e, expiry->clock->wall_ms)) return 0;
@@ -24,7 +23,7 @@ static size_t free_if_expired(struct sherd_expiry *expiry, const struct sherd_st
     if (cached.is_there && cached.heat == SHERD_HEAT_NONE) return 0;
 
     size_t gain = e->has_shard ? MAX(e->shard.size, SHARD_GAIN_MIN) : 0;
-    return memory->ops->expire(memory, key, e->handle) == 0 ? gain : 0;
+    return sherd_records_expire(expiry->records, key, e->handle) == 0 ? gain : 0;
 }
 
 static void next_partition(struct sherd_expired_search *at, const struct sherd_namespace *ns)

@@ -43,9 +43,12 @@ struct sherd_progress {
     _Atomic uint64_t started_ms, ended_ms;  /* monotonic */
     _Atomic uint64_t rebuilt_keys, rebuilt_bytes;               /* since start, all tasks */
     _Atomic uint64_t swept, repaired, forgotten, evicted, shed; /* keys, since start */
-    _Atomic uint64_t compared, differed;          /* ranges of compare.h, since start */
-    _Atomic uint64_t keeper_heard_ms;             /* monotonic; 0: never */
-    _Atomic uint64_t keeper_changes;              /* how often the lease was taken anew */
+    _Atomic uint64_t moved_keys,
+        moved_bytes;                     /* copied to this node for planned moves, since start */
+    _Atomic uint32_t moves;              /* partitions that it is copying */
+    _Atomic uint64_t compared, differed; /* ranges of compare.h, since start */
+    _Atomic uint64_t keeper_heard_ms;    /* monotonic; 0: never */
+    _Atomic uint64_t keeper_changes;     /* how often the lease was taken anew */
     _Atomic uint64_t reached_ms[SHERD_NODES_MAX]; /* monotonic: when each was reachable last */
     _Atomic uint64_t stuck_ms; /* how long the process has run while the service did not turn */
     _Atomic uint32_t standing; /* enum sherd_standing */

@@ -84,6 +84,42 @@ static int fail(struct sherd_records *records, uint16_t partition, int rc)
     return rc;
 }
 
+/* The store in which a record is about to change, or NULL if it must not. */
+static struct sherd_store *begin_change(struct sherd_records *records,
+                                        const struct sherd_store_key *key)
+{
+    const struct sherd_partition_state *state = &records->partitions->states[key->partition];
+
+    if (sherd_partition_state_is_frozen(state)) return NULL;
+    if (state->outgoing != 0) sherd_dirty_add(&records->dirty[key->partition], key->hash);
+    return sherd_stores_of(records->stores, key->partition);
+}
+
+int sherd_records_apply(struct sherd_records *records, const struct sherd_store_key *key,
+                        const struct sherd_record *record, const struct sherd_change *change,
+                        zmq_msg_t *frame)
+{
+    struct sherd_store *store = begin_change(records, key);
+
+    return store ? store->ops->apply(store, key, record, change, frame) : -EBUSY;
+}
+
+int sherd_records_strip(struct sherd_records *records, const struct sherd_store_key *key,
+                        void *handle)
+{
+    struct sherd_store *store = begin_change(records, key);
+
+    return store ? store->ops->strip(store, key, handle) : -EBUSY;
+}
+
+int sherd_records_expire(struct sherd_records *records, const struct sherd_store_key *key,
+                         void *handle)
+{
+    struct sherd_store *store = begin_change(records, key);
+
+    return store ? store->ops->expire(store, key, handle) : -EBUSY;
+}
+
 /* Takes the shards away that do not fit their CRC, so that this node says that it lacks them also
  * when it is not asked for them; the record is loaded again. While the store takes no changes they
  * are absent in this record alone. */
@@ -102,7 +138,7 @@ static int strip_damaged(struct sherd_records *records, const struct sherd_store
         if (keeps_unreadable) bad &= ~(unsigned)store->unreadable;
         if (bad == 0) break;
         unsigned at = (unsigned)__builtin_ctz(bad);
-        if (ops->strip(store, key, record->entries[at].handle) < 0) return 0;
+        if (sherd_records_strip(records, key, record->entries[at].handle) < 0) return 0;
         note_damage(records, key);
         rc = ops->load(store, key, true, record);
     }

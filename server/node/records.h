@@ -1,10 +1,12 @@
-/* records.h - reads records from the stores, and deals with the damage that it meets.
+/* records.h - reads and changes the records in the stores, and deals with the damage that it meets.
  *
  * A shard that does not fit its CRC is absent, and repaired from others. One that the disk does not
  * give is repaired too, but kept until then: the fault may pass, and the others may share it. A
  * record that is damaged, or may be missing, is worse: this node no longer knows what it promised.
  * It forgets the whole partition then, answers no more for it, and is rebuilt there like a node
- * that came back empty. */
+ * that came back empty.
+ *
+ * Every change of a record goes through here, so that a planned move misses none. */
 #ifndef SHERD_SERVER_NODE_RECORDS_H
 #define SHERD_SERVER_NODE_RECORDS_H
 
@@ -12,6 +14,7 @@
 #include "server/node/counters.h"
 #include "server/node/local_clock.h"
 #include "server/node/metadata.h"
+#include "server/node/move/dirty.h"
 #include "server/node/parity.h"
 #include "server/node/stores.h"
 #include "server/node/suspects.h"
@@ -55,6 +58,7 @@ struct sherd_records {
     int broken; /* negative errno: the store cannot be read any more */
     struct sherd_damage damage;
     struct sherd_suspicion suspicion;
+    struct sherd_dirty dirty[SHERD_PARTITIONS]; /* server/service/mirror begins and ends them */
 };
 
 /* As load() and next() of store.h, the latter in the cursor's partition. Negative errno: nothing
@@ -63,6 +67,15 @@ int sherd_records_load(struct sherd_records *records, const struct sherd_store_k
                        bool with_shards, struct sherd_record *record);
 int sherd_records_next(struct sherd_records *records, const struct sherd_store_key *cursor,
                        bool with_shards, struct sherd_store_key *key, struct sherd_record *record);
+
+/* As apply(), strip() and expire() of store.h. -EBUSY: the partition is frozen for a hand-over. */
+int sherd_records_apply(struct sherd_records *records, const struct sherd_store_key *key,
+                        const struct sherd_record *record, const struct sherd_change *change,
+                        zmq_msg_t *frame);
+int sherd_records_strip(struct sherd_records *records, const struct sherd_store_key *key,
+                        void *handle);
+int sherd_records_expire(struct sherd_records *records, const struct sherd_store_key *key,
+                         void *handle);
 
 /* A reader had to leave out this node's shard of the key; later, that shard has been replaced. */
 void sherd_records_note_suspect(struct sherd_records *records, const struct sherd_store_key *key);

@@ -149,9 +149,15 @@ static uint32_t own_incarnation(const struct sherd_map *map, uint16_t self, uint
 static bool is_same_work(const struct sherd_map *old, const struct sherd_map *map, uint16_t self,
                          uint16_t index)
 {
-    return old && index < old->partition_count &&
-           old->partitions[index].epoch == map->partitions[index].epoch &&
-           own_incarnation(old, self, index) == own_incarnation(map, self, index);
+    if (!old || index >= old->partition_count) return false;
+
+    const struct sherd_partition *before = &old->partitions[index], *p = &map->partitions[index];
+    bool is_target = p->move.incarnation != 0 && p->move.target == self;
+
+    return before->epoch == p->epoch &&
+           sherd_partition_incarnation_of(before, self) ==
+               sherd_partition_incarnation_of(p, self) &&
+           (!is_target || before->move.frozen_in == p->move.frozen_in);
 }
 
 /* Partitions never get fewer. */
@@ -277,6 +283,19 @@ int sherd_sealed_own_slot(const struct sherd_sealed *s, uint16_t index)
     return slot;
 }
 
+const struct sherd_move *sherd_sealed_incoming(const struct sherd_sealed *s, uint16_t index)
+{
+    if (!s->map || index >= s->map->partition_count) return NULL;
+
+    const struct sherd_move *move = &s->map->partitions[index].move;
+
+    if (move->incarnation == 0 || move->target != s->report.node ||
+        sherd_bit(s->report.forgotten, index) ||
+        !sherd_map_is_same_life(s->map, move->target, move->incarnation, s->report.incarnation))
+        return NULL;
+    return move;
+}
+
 bool sherd_sealed_is_open(const struct sherd_sealed *s, uint16_t index)
 {
     return s->map && index < s->map->partition_count && !s->map->partitions[index].lost &&
@@ -300,6 +319,20 @@ void sherd_sealed_set_rebuilt(struct sherd_sealed *s, uint16_t index, uint32_t e
 void sherd_sealed_set_scanned(struct sherd_sealed *s, uint16_t index, uint32_t epoch)
 {
     if (is_in_epoch(s, index, epoch)) sherd_put_bit(s->report.scanned, index, true);
+}
+
+void sherd_sealed_set_copied(struct sherd_sealed *s, uint16_t index, bool is_caught_up,
+                             bool is_complete)
+{
+    bool is_target = sherd_sealed_incoming(s, index) != NULL;
+
+    is_caught_up = is_caught_up && is_target;
+    is_complete = is_complete && is_target;
+    if (sherd_bit(s->report.rebuilt, index) != is_caught_up ||
+        sherd_bit(s->report.scanned, index) != is_complete)
+        s->urgent = true;
+    sherd_put_bit(s->report.rebuilt, index, is_caught_up);
+    sherd_put_bit(s->report.scanned, index, is_complete);
 }
 
 bool sherd_sealed_hears_holders(const struct sherd_sealed *s, const struct sherd_turn *t,

@@ -59,6 +59,8 @@ bool sherd_sealed_needs(const struct sherd_sealed *s, const struct sherd_map *ma
 /* The own slot in partition `index` of the sealed map, or -1: none, or one given to an earlier life
  * of this node, or to a memory that it has forgotten. */
 int sherd_sealed_own_slot(const struct sherd_sealed *s, uint16_t index);
+/* The move in partition `index` whose target is this incarnation of the node, or NULL. */
+const struct sherd_move *sherd_sealed_incoming(const struct sherd_sealed *s, uint16_t index);
 /* Whether the partition's epoch is sealed, live and not lost: work on it makes sense. */
 bool sherd_sealed_is_open(const struct sherd_sealed *s, uint16_t index);
 /* Whether the key's partition is open, and all its holders answer: else a repair would fail. */
@@ -76,5 +78,9 @@ static inline bool sherd_sealed_is_dropped(const struct sherd_sealed *s, struct 
 void sherd_sealed_set_rebuilt(struct sherd_sealed *s, uint16_t index, uint32_t epoch,
                               struct sherd_signals *signals);
 void sherd_sealed_set_scanned(struct sherd_sealed *s, uint16_t index, uint32_t epoch);
+
+/* How far the copy for that move is, in the sealed map's freeze (PROTOCOL 7.15). */
+void sherd_sealed_set_copied(struct sherd_sealed *s, uint16_t index, bool is_caught_up,
+                             bool is_complete);
 
 #endif

@@ -87,10 +87,9 @@ static bool fits_message(const struct sherd_writer_buffer *reply, struct sherd_b
 static bool show(struct sherd_listing *l, const struct sherd_store_key *key,
                  struct sherd_record *record)
 {
-    struct sherd_store *store = sherd_stores_of(l->stores, key->partition);
     struct sherd_change change = {.shown = sherd_record_show(record)};
 
-    return !change.shown || store->ops->apply(store, key, record, &change, NULL) == 0;
+    return !change.shown || sherd_records_apply(l->records, key, record, &change, NULL) == 0;
 }
 
 static uint32_t limit_of(const struct sherd_request *r)

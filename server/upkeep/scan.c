@@ -28,13 +28,12 @@ enum {
 static bool strip_expired(struct sherd_scan *scan, const struct sherd_store_key *key,
                           const struct sherd_record *record)
 {
-    struct sherd_store *store = sherd_stores_of(scan->stores, key->partition);
     bool stripped = false;
 
     for (uint8_t i = 0; i < record->count; i++) {
         const struct sherd_entry *e = &record->entries[i];
         if (e->has_shard && sherd_entry_is_gone(e, scan->clock->wall_ms)) {
-            store->ops->strip(store, key, e->handle);
+            sherd_records_strip(scan->records, key, e->handle);
             stripped = true;
         }
     }
@@ -65,12 +64,13 @@ static void tidy(struct sherd_scan *scan, const struct sherd_store_key *key,
     struct sherd_partition_state *state = &scan->metadata->partitions->states[key->partition];
     struct sherd_participant_env env;
 
-    if (store->ops->fault(store) < 0) return;
+    if (store->ops->fault(store) < 0 || sherd_partition_state_is_frozen(state)) return;
     if (sherd_collect_raise_floor(state, key->key, ballot, scan->clock->wall_ms))
         sherd_metadata_keep_floor(scan->metadata, key->partition);
     sherd_collect_fill_env(state, key->key, &env);
     if (sherd_record_tidy(record, env.floor))
-        store->ops->apply(store, key, record, &(struct sherd_change){.bounds = true}, NULL);
+        sherd_records_apply(scan->records, key, record, &(struct sherd_change){.bounds = true},
+                            NULL);
 }
 
 /* Bounds beside an entry take little space, and so they wait until no operation can be hurt. */
