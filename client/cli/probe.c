@@ -73,12 +73,13 @@ const char *cli_probe_host(const char *endpoint, char out[CLI_HOST_SIZE])
 bool cli_probe_is_loopback(const char *endpoint)
 {
     char host[CLI_HOST_SIZE];
-    bool is_ipv6 = cli_probe_host(endpoint, host)[0] == '[', is_loopback;
-    struct addrinfo hints = {.ai_family = is_ipv6 ? AF_INET6 : AF_INET}, *found = NULL;
+    bool is_ipv6 = cli_probe_host(endpoint, host)[0] == '[', is_loopback = true;
+    struct addrinfo hints = {.ai_family = AF_UNSPEC}, *found = NULL;
 
     host[strcspn(host, "]")] = '\0';
     if (getaddrinfo(is_ipv6 ? host + 1 : host, NULL, &hints, &found) != 0) return false;
-    is_loopback = sherd_is_loopback(found->ai_addr);
+    for (const struct addrinfo *a = found; a != NULL; a = a->ai_next)
+        is_loopback = is_loopback && sherd_is_loopback(a->ai_addr);
     freeaddrinfo(found);
     return is_loopback;
 }

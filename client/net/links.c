@@ -102,7 +102,7 @@ static int connect_to(struct sherd_link *l, const char *numeric)
 
     strlcpy(address, numeric, sizeof(address));
     if (!spell_uniquely(all, address)) return -EINVAL;
-    sherd_tcp_set_options(all->socket, l->endpoint);
+    sherd_tcp_set_options(all->socket, address);
     set_option(all->socket, ZMQ_HANDSHAKE_IVL, l->is_hurried ? CONNECT_MAX_MS : HANDSHAKE_MAX_MS);
     snprintf(l->route.id, sizeof(l->route.id), "%016" PRIx64, ++all->attempts);
     zmq_setsockopt(all->socket, ZMQ_CONNECT_ROUTING_ID, l->route.id, SHERD_ROUTE_ID_BYTES);
@@ -140,12 +140,12 @@ static bool begin_lookup(struct sherd_link *l)
 
 static void take_lookup(struct sherd_link *l)
 {
-    char address[SHERD_ENDPOINT_BYTES_MAX];
-    int rc = sherd_lookup_take(l->lookup, address);
+    struct sherd_addresses found;
+    int rc = sherd_lookup_take(l->lookup, &found);
 
     if (rc == -EAGAIN) return;
     end_lookup(l);
-    l->saw_loss = rc < 0 || connect_to(l, address) < 0;
+    l->saw_loss = rc < 0 || connect_to(l, found.list[l->next_address++ % found.count]) < 0;
     l->has_news = true;
 }
 
@@ -331,6 +331,7 @@ enum sherd_link_news sherd_link_take_news(struct sherd_link *l)
         l->saw_success = false;
         l->is_connected = true;
         l->pause_us = 0;
+        if (l->next_address > 0) l->next_address--; /* the one that has worked is tried first */
         return SHERD_LINK_CONNECTED;
     }
     if (l->saw_loss) {

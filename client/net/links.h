@@ -57,6 +57,7 @@ struct sherd_link {
     unsigned hang_ups;                /* handshakes that the server ended without a reason */
     int greeting;                     /* asked for after the last of them; negative: none */
     int lookup;                       /* its descriptor; negative: none */
+    unsigned next_address;            /* the addresses of a name are tried in turn */
     uint64_t pause_us, paused_until_us; /* after the last attempt began */
 };
 

@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <netdb.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -31,26 +32,56 @@ bool sherd_lookup_is_name(const char *endpoint)
     return inet_pton(AF_INET, host, &address) != 1;
 }
 
-int sherd_lookup_now(const char *endpoint, struct addrinfo **out)
+/* Returns false for an address that is left out. */
+static bool spell(const char *endpoint, const struct sockaddr *address,
+                  char out[SHERD_ADDRESS_BYTES_MAX])
 {
-    const struct addrinfo wanted = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
-    char host[SHERD_ENDPOINT_BYTES_MAX];
-    int rc;
+    const struct sockaddr_in *v4 = (const void *)address;
+    const struct sockaddr_in6 *v6 = (const void *)address;
+    bool is_ipv6 = address->sa_family == AF_INET6;
+    char host[INET6_ADDRSTRLEN];
 
-    copy_host(endpoint, host);
-    rc = getaddrinfo(host, NULL, &wanted, out);
-    if (rc == EAI_MEMORY) return -ENOMEM;
-    return rc == 0 ? 0 : -ENXIO;
+    if (is_ipv6 && IN6_IS_ADDR_LINKLOCAL(&v6->sin6_addr)) return false;
+    inet_ntop(address->sa_family, is_ipv6 ? (const void *)&v6->sin6_addr : &v4->sin_addr, host,
+              sizeof(host));
+    return snprintf(out, SHERD_ADDRESS_BYTES_MAX, is_ipv6 ? "%s[%s]%s" : "%s%s%s", scheme, host,
+                    strrchr(endpoint, ':')) < SHERD_ADDRESS_BYTES_MAX;
 }
 
-void sherd_lookup_spell(const char *endpoint, const struct addrinfo *address,
-                        char out[SHERD_ENDPOINT_BYTES_MAX])
+/* The hosts file may name an address twice. */
+static bool has(const struct sherd_addresses *addresses, const char *address)
 {
-    const struct sockaddr_in *in = (const void *)address->ai_addr;
-    char host[INET_ADDRSTRLEN];
+    for (unsigned i = 0; i < addresses->count; i++)
+        if (strcmp(addresses->list[i], address) == 0) return true;
+    return false;
+}
 
-    inet_ntop(AF_INET, &in->sin_addr, host, sizeof(host));
-    snprintf(out, SHERD_ENDPOINT_BYTES_MAX, "%s%s%s", scheme, host, strrchr(endpoint, ':'));
+static void add_family(const char *endpoint, const struct addrinfo *list, int family,
+                       struct sherd_addresses *out)
+{
+    for (const struct addrinfo *a = list; a && out->count < SHERD_ADDRESSES_MAX; a = a->ai_next) {
+        char *next = out->list[out->count];
+
+        if (a->ai_family == family && spell(endpoint, a->ai_addr, next) && !has(out, next))
+            out->count++;
+    }
+}
+
+int sherd_lookup_all(const char *endpoint, struct sherd_addresses *out)
+{
+    const struct addrinfo wanted = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
+    char host[SHERD_ENDPOINT_BYTES_MAX];
+    struct addrinfo *list = NULL;
+    int rc;
+
+    *out = (struct sherd_addresses){0};
+    copy_host(endpoint, host);
+    rc = getaddrinfo(host, NULL, &wanted, &list);
+    if (rc != 0) return rc == EAI_MEMORY ? -ENOMEM : -ENXIO;
+    add_family(endpoint, list, AF_INET, out);
+    add_family(endpoint, list, AF_INET6, out);
+    freeaddrinfo(list);
+    return out->count > 0 ? 0 : -ENXIO;
 }
 
 /* Question and answer go through a pair of sockets: the thread shares no memory with its caller,
@@ -58,15 +89,11 @@ void sherd_lookup_spell(const char *endpoint, const struct addrinfo *address,
 static void *answer(void *descriptor)
 {
     int end = (int)(intptr_t)descriptor;
-    char endpoint[SHERD_ENDPOINT_BYTES_MAX] = "", found[SHERD_ENDPOINT_BYTES_MAX] = "";
-    struct addrinfo *list = NULL;
+    char endpoint[SHERD_ENDPOINT_BYTES_MAX] = "";
+    struct sherd_addresses found = {0};
 
-    if (recv(end, endpoint, sizeof(endpoint) - 1, 0) > 0 &&
-        sherd_lookup_now(endpoint, &list) == 0) {
-        sherd_lookup_spell(endpoint, list, found);
-        freeaddrinfo(list);
-    }
-    send(end, found, sizeof(found), MSG_NOSIGNAL);
+    if (recv(end, endpoint, sizeof(endpoint) - 1, 0) > 0) sherd_lookup_all(endpoint, &found);
+    send(end, &found, sizeof(found), MSG_NOSIGNAL);
     close(end);
     return NULL;
 }
@@ -90,10 +117,32 @@ int sherd_lookup_begin(const char *endpoint)
     return ends[0];
 }
 
-int sherd_lookup_take(int lookup, char out[SHERD_ENDPOINT_BYTES_MAX])
+int sherd_lookup_take(int lookup, struct sherd_addresses *out)
 {
-    ssize_t size = recv(lookup, out, SHERD_ENDPOINT_BYTES_MAX, 0);
+    ssize_t size = recv(lookup, out, sizeof(*out), 0);
 
     if (size < 0 && errno == EAGAIN) return -EAGAIN;
-    return size > 0 && out[0] != '\0' ? 0 : -ENXIO;
+    return size == sizeof(*out) && out->count > 0 ? 0 : -ENXIO;
+}
+
+int sherd_lookup_now(const char *endpoint, struct addrinfo **out)
+{
+    const struct addrinfo wanted = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
+    char host[SHERD_ENDPOINT_BYTES_MAX];
+    int rc;
+
+    copy_host(endpoint, host);
+    rc = getaddrinfo(host, NULL, &wanted, out);
+    if (rc == EAI_MEMORY) return -ENOMEM;
+    return rc == 0 ? 0 : -ENXIO;
+}
+
+void sherd_lookup_spell(const char *endpoint, const struct addrinfo *address,
+                        char out[SHERD_ENDPOINT_BYTES_MAX])
+{
+    const struct sockaddr_in *in = (const void *)address->ai_addr;
+    char host[INET_ADDRSTRLEN];
+
+    inet_ntop(AF_INET, &in->sin_addr, host, sizeof(host));
+    snprintf(out, SHERD_ENDPOINT_BYTES_MAX, "%s%s%s", scheme, host, strrchr(endpoint, ':'));
 }

@@ -1,7 +1,6 @@
 /* tcp.h - the options that both ends of a connection have.
  *
- * IPv6 is used for an address in brackets only. Told to use it for a name, ZeroMQ would take the
- * name's IPv6 address, such as that of localhost, and never try the other.
+ * IPv6 is used for an address in brackets. ZeroMQ is given no names (lookup.h).
  *
  * Keep-alive (RFC 9293, 3.8.4): whoever loses power, or gives a connection up while the network is
  * cut, says nothing of it. A node would keep that connection, with its descriptor and queues, for
@@ -18,7 +17,7 @@
 
 static inline bool sherd_tcp_is_ipv6(const char *endpoint) { return strchr(endpoint, '[') != NULL; }
 
-/* Before the socket binds or connects to the endpoint. */
+/* Before the socket binds or connects to the endpoint. It may have others of another family. */
 static inline void sherd_tcp_set_options(void *socket, const char *endpoint)
 {
     const int is_ipv6 = sherd_tcp_is_ipv6(endpoint);

@@ -41,5 +41,5 @@ refuses() { # HOST TEXT: the last line of the log, which `cluster start` shows, 
     expect 6 timeout 60 "$SHERD_SERVER" --config "$work/one.conf" --self 0
     tail -n 1 "$err" | grep -qF -- "$2" || fail "the log does not end with '$2'"
 }
-refuses no..name 'no IPv4 address' # so bad that no name server is asked
+refuses no..name 'no address was found' # so bad that no name server is asked
 grep -qs 1 /proc/sys/net/ipv4/ip_nonlocal_bind || refuses 192.0.2.1 'Cannot assign requested address'
