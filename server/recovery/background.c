@@ -15,6 +15,7 @@
 #include "server/recovery/compare.h"
 #include "server/recovery/confirmation.h"
 #include "server/recovery/heartbeat.h"
+#include "server/recovery/move/copier.h"
 #include "server/recovery/recovery.h"
 #include "server/recovery/sweep.h"
 #include "server/recovery/user_exchange.h"
@@ -47,6 +48,7 @@ struct sherd_background {
     struct sherd_recovery *recovery;
     struct sherd_sweep *sweep;
     struct sherd_compare compare;
+    struct sherd_copier copier;
     struct sherd_census census;
     struct sherd_user_exchange user_exchange;
     uint64_t reload_count; /* that the report reflects */
@@ -173,7 +175,7 @@ static void follow_settings(struct sherd_background *b)
 static uint32_t run_turn(struct sherd_background *b)
 {
     struct sherd_turn *t = &b->turn;
-    uint32_t wait_ms = CONFIRM_MS, sweep_ms = UINT32_MAX, news_ms;
+    uint32_t wait_ms = CONFIRM_MS, sweep_ms = UINT32_MAX, copy_ms = UINT32_MAX, news_ms;
     bool changed;
 
     t->now_us = sherd_clock_now_us();
@@ -197,6 +199,7 @@ static uint32_t run_turn(struct sherd_background *b)
         b->has_changed = false;
         sweep_ms = sherd_sweep_turn(b->sweep, &b->sealed, t);
         sherd_compare_turn(&b->compare, &b->sealed, t);
+        copy_ms = sherd_copier_turn(&b->copier, &b->sealed, t);
     }
     news_ms = sherd_heartbeat_turn(&b->heartbeat, t, sherd_recovery_is_busy(b->recovery));
     sherd_user_exchange_turn(&b->user_exchange, t->now_ms, is_keeper_ours(b));
@@ -204,6 +207,7 @@ static uint32_t run_turn(struct sherd_background *b)
     note_seen(b);
     take_census(b);
     if (sweep_ms < wait_ms) wait_ms = sweep_ms;
+    if (copy_ms < wait_ms) wait_ms = copy_ms;
     if (news_ms < wait_ms) wait_ms = news_ms;
     return wait_ms < TURN_MS_MAX ? wait_ms : TURN_MS_MAX;
 }
@@ -309,6 +313,7 @@ void sherd_background_stop(struct sherd_background *b)
     if (!b) return;
     atomic_store(&b->stopping, true);
     if (b->started) pthread_join(b->thread, NULL);
+    sherd_copier_fini(&b->copier);
     sherd_recovery_free(b->recovery);
     if (b->turn.engine) sherd_engine_close(b->turn.engine);
     sherd_jobs_fini(&b->jobs);

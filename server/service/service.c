@@ -16,6 +16,7 @@
 #include "server/node/local_node.h"
 #include "server/node/rollback.h"
 #include "server/service/credit.h"
+#include "server/service/mirror/mirror.h"
 #include "server/service/raft_requests.h"
 #include "server/service/requests.h"
 #include "server/service/turn_limit.h"
@@ -75,6 +76,7 @@ struct sherd_service {
     struct sherd_requests requests;
     struct sherd_sessions sessions;
     struct sherd_credit credit;
+    struct sherd_mirror mirror;
     struct sherd_raft_requests raft;
 
     struct sherd_service_socket tcp, inproc;
@@ -246,6 +248,15 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
     };
 }
 
+static void init_mirror(struct sherd_service *s)
+{
+    s->mirror.records = &s->node.records;
+    s->mirror.capacity = &s->eviction.capacity;
+    s->mirror.load = &s->load;
+    s->mirror.replies = &s->replies;
+    s->mirror.signals = s->signals;
+}
+
 /* It needs the sockets. */
 static void init_raft(struct sherd_service *s)
 {
@@ -308,6 +319,7 @@ int sherd_service_open(const struct sherd_conf *conf, struct sherd_access *acces
     sherd_local_node_init(&s->node, conf, incarnation, signals);
     init_upkeep(s, signals);
     init_requests(s, conf, progress, signals);
+    init_mirror(s);
     rc = open_node(s);
     if (rc == 0) rc = open_sockets(s, zmq_context);
     if (rc < 0) {
@@ -343,6 +355,7 @@ void sherd_service_close(struct sherd_service *s)
         sherd_router_reply_fini(&s->pending[i].reply);
     sherd_router_message_fini(&s->in);
     sherd_unread_free(s->unread);
+    sherd_mirror_fini(&s->mirror);
     sherd_listing_fini(&s->listing);
     sherd_changes_fini(&s->changes);
     sherd_caches_fini(&s->caches);
@@ -398,6 +411,8 @@ static void serve_record(struct sherd_service *s, struct sherd_request *r,
         sherd_contention_queue(&s->contention, r, e->session, &s->in.identity, reply);
     else if (r->kind == SHERD_RAFT && !is_local)
         sherd_raft_requests_serve(&s->raft, r, e->session, &s->in, reply);
+    else if (r->kind == SHERD_MIRROR)
+        sherd_mirror_serve(&s->mirror, r, is_local, reply);
     else if (r->kind == SHERD_RESERVE && !is_local)
         sherd_credit_reserve(&s->credit, e->session, r->since, rights->role >= SHERD_ROLE_WRITER,
                              &s->in);
@@ -571,6 +586,8 @@ static void tick(struct sherd_service *s)
     sherd_work_queues_drop_decided(&s->node.queues);
     sherd_changes_tick(&s->changes, s->node.clock.now_ms);
     sherd_pressure_report(&s->node.stores, s->signals);
+    sherd_partitions_tick(&s->node.partitions, s->node.clock.now_ms);
+    sherd_mirror_tick(&s->mirror);
     sherd_scan_step(&s->scan);
     sherd_scrub_step(&s->scrub);
 }

@@ -166,6 +166,9 @@ static json_t *recovery_json(const struct sherd_node_stats *s)
     FIELD(keys_total);
     FIELD(rebuilt_keys);
     FIELD(rebuilt_bytes);
+    FIELD(moved_keys);
+    FIELD(moved_bytes);
+    FIELD(moves);
     FIELD(swept);
     FIELD(repaired);
     FIELD(forgotten);
