@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "coord/base/assert.h"
+#include "coord/base/sparse.h"
 #include "coord/membership/move.h"
 #include "coord/membership/namespaces.h"
 #include "coord/membership/newcomer.h"
@@ -45,8 +46,8 @@ void sherd_membership_init(struct sherd_membership *m, const struct sherd_member
     SHERD_ASSERT(map->namespaces.count >= 1 && map->namespaces.list[0].k >= 1);
     SHERD_ASSERT(map->node_count <= SHERD_NODES_MAX && map->partition_count <= SHERD_PARTITIONS);
     /* Nodes there are not are never looked at, and there is room for many. */
-    memset(m, 0, offsetof(struct sherd_membership, members));
-    memset(m->members, 0, map->node_count * sizeof(m->members[0]));
+    sherd_sparse_zero(m, offsetof(struct sherd_membership, members));
+    sherd_sparse_zero(m->members, map->node_count * sizeof(m->members[0]));
     m->config = *config;
     m->map = map;
     m->next = next;
@@ -63,10 +64,12 @@ void sherd_membership_recall_endpoints(struct sherd_membership *m, const struct 
 
 static void begin_life(struct sherd_member *member, uint64_t incarnation)
 {
-    struct sherd_member fresh = {.incarnation = incarnation, .past = {member->incarnation}};
+    uint64_t past[SHERD_PAST_LIVES] = {member->incarnation};
 
-    memcpy(&fresh.past[1], member->past, sizeof(fresh.past) - sizeof(fresh.past[0]));
-    *member = fresh;
+    memcpy(&past[1], member->past, sizeof(past) - sizeof(past[0]));
+    sherd_sparse_zero(member, sizeof(*member));
+    member->incarnation = incarnation;
+    memcpy(member->past, past, sizeof(past));
 }
 
 bool sherd_membership_knows_map(const struct sherd_membership *m, const struct sherd_report *r)

@@ -10,7 +10,9 @@
 
 #include "client/base/clock.h"
 #include "client/base/log.h"
+#include "client/base/sparse.h"
 #include "coord/base/bytes.h"
+#include "server/common/address.h"
 #include "server/common/unread.h"
 #include "server/common/versions.h"
 #include "server/node/local_node.h"
@@ -80,7 +82,8 @@ struct sherd_service {
     struct sherd_raft_requests raft;
 
     struct sherd_service_socket tcp, inproc;
-    struct sherd_unread *unread; /* of `tcp` */
+    struct sherd_unread *unread;            /* of `tcp` */
+    struct sherd_address_follower follower; /* likewise */
     int epoll;
     uint64_t tick_ms;       /* when the next tick is due */
     int refusal;            /* sherd_metadata_refusal(), as of the last turn */
@@ -116,6 +119,8 @@ static int open_sockets(struct sherd_service *s, void *zmq_context)
     if (rc == 0)
         rc = sherd_router_bind(zmq_context, SHERD_SERVICE_ENDPOINT, NULL, 0, 0, &s->inproc.router);
     if (rc < 0) return rc;
+    sherd_address_follower_init(&s->follower, s->tcp.router, s->conf->nodes[s->conf->self].endpoint,
+                                s->conf);
     s->epoll = epoll_create1(EPOLL_CLOEXEC);
     rc = s->epoll < 0 ? -errno : watch(s, &s->tcp);
     if (rc == 0) rc = watch(s, &s->inproc);
@@ -304,7 +309,7 @@ int sherd_service_open(const struct sherd_conf *conf, struct sherd_access *acces
                        void *zmq_context, uint64_t incarnation, struct sherd_progress *progress,
                        struct sherd_signals *signals, struct sherd_service **out)
 {
-    struct sherd_service *s = calloc(1, sizeof(*s));
+    struct sherd_service *s = sherd_sparse_alloc(sizeof(*s));
     int rc;
 
     *out = NULL;
@@ -348,6 +353,7 @@ void sherd_service_close(struct sherd_service *s)
 {
     if (!s) return;
     sherd_raft_requests_fini(&s->raft);
+    sherd_address_follower_fini(&s->follower);
     if (s->tcp.router) zmq_close(s->tcp.router);
     if (s->inproc.router) zmq_close(s->inproc.router);
     if (s->epoll >= 0) close(s->epoll);
@@ -662,6 +668,7 @@ static int turn(struct sherd_service *s)
     if (sherd_contention_hand_out_turns(&s->contention, s->tcp.router))
         s->tcp.may_have_messages = true;
     if (sherd_raft_requests_step(&s->raft)) s->tcp.may_have_messages = true;
+    if (sherd_address_follow(&s->follower, s->node.clock.now_ms)) s->tcp.may_have_messages = true;
     /* After the answers, and faster than values come. */
     sherd_prefault_step(&s->budget.prefault, PREFAULT_BYTES_MIN + 2 * turn_bytes(s));
     return tcp + local;
