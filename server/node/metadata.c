@@ -7,6 +7,7 @@
 
 #include "client/base/clock.h"
 #include "client/base/log.h"
+#include "coord/base/sparse.h"
 #include "coord/membership/map_codec.h"
 #include "server/common/map_new.h"
 #include "server/node/node_state.h"
@@ -61,7 +62,7 @@ static int restore(struct sherd_metadata *m, struct sherd_node_state *state)
                   state->node, m->partitions->node);
         return -EPROTO;
     }
-    memset(m->partitions->states, 0, SHERD_PARTITIONS * sizeof(m->partitions->states[0]));
+    sherd_sparse_zero(m->partitions->states, SHERD_PARTITIONS * sizeof(m->partitions->states[0]));
     for (uint16_t i = 0; i < state->count; i++) {
         m->partitions->states[i].forgotten = state->forgotten[i];
         m->partitions->states[i].retained = state->retained[i];
@@ -124,7 +125,7 @@ void sherd_metadata_discard(struct sherd_metadata *m, const struct sherd_partiti
 {
     *m->partitions = *fresh;
     m->map_incarnation = fresh->incarnation;
-    memset(m->partitions->states, 0, SHERD_PARTITIONS * sizeof(m->partitions->states[0]));
+    sherd_sparse_zero(m->partitions->states, SHERD_PARTITIONS * sizeof(m->partitions->states[0]));
     m->seen_saved = 0;
     m->serial.own = m->serial.heard = 0;
 }
@@ -232,14 +233,15 @@ static void grow_serial(struct sherd_metadata *m)
 static int save_node(struct sherd_metadata *m)
 {
     uint8_t bytes[SHERD_NODE_STATE_BYTES_MAX];
-    struct sherd_node_state state = {.node = m->partitions->node,
-                                     .count = m->partitions->count,
-                                     .incarnation = m->map_incarnation,
-                                     .live = m->partitions->live,
-                                     .seen = seen_now(m),
-                                     .serial = m->serial.own,
-                                     .serial_heard = m->serial.heard};
+    struct sherd_node_state state; /* not zeroed, as little of its arrays is used */
 
+    state.node = m->partitions->node;
+    state.count = m->partitions->count;
+    state.incarnation = m->map_incarnation;
+    state.live = m->partitions->live;
+    state.seen = seen_now(m);
+    state.serial = m->serial.own;
+    state.serial_heard = m->serial.heard;
     /* Before they are read, lest one that ends meanwhile be missed. */
     atomic_store(&m->signals->has_unsaved_rebuild, false);
     for (uint16_t i = 0; i < state.count; i++) {

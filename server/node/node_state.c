@@ -92,9 +92,9 @@ static int take_fields(struct sherd_bytes_reader *in, uint32_t format, struct sh
     }
     for (uint16_t i = 0; i < out->count && !in->broken; i++)
         out->rebuilt[i] = sherd_bytes_take_u8(in) != 0;
-    for (uint16_t i = 0; format > FORMAT_OLDEST && i < out->count && !in->broken; i++)
-        out->retained[i] = sherd_bytes_take_u8(in);
-    if (format > FORMAT_OLDEST) out->node_count = sherd_bytes_take_u16(in);
+    for (uint16_t i = 0; i < out->count && !in->broken; i++)
+        out->retained[i] = format > FORMAT_OLDEST ? sherd_bytes_take_u8(in) : 0;
+    out->node_count = format > FORMAT_OLDEST ? sherd_bytes_take_u16(in) : 0;
     sherd_bytes_require(in, out->node_count <= SHERD_NODES_MAX);
     for (uint16_t i = 0; i < out->node_count && !in->broken; i++)
         out->witnessed[i] = sherd_bytes_take_u64(in);
@@ -105,7 +105,6 @@ static int take_fields(struct sherd_bytes_reader *in, uint32_t format, struct sh
 
 int sherd_node_state_decode(struct sherd_bytes in, struct sherd_node_state *out)
 {
-    *out = (struct sherd_node_state){0};
     if (in.size < HASH_BYTES) return -EBADMSG;
 
     struct sherd_bytes_reader all = sherd_bytes_read(in);

@@ -36,7 +36,8 @@ size_t sherd_node_state_encode(const struct sherd_node_state *state,
                                uint8_t out[SHERD_NODE_STATE_BYTES_MAX]);
 
 /* 0, -EBADMSG: damaged, or not a node's state, -EPROTONOSUPPORT: of another format. Format 3 is
- * read too; it has no `retained`, `witnessed` or `collections`. */
+ * read too; it has no `retained`, `witnessed` or `collections`. The arrays are filled only up
+ * to their counts. */
 int sherd_node_state_decode(struct sherd_bytes in, struct sherd_node_state *out);
 
 #endif

@@ -43,17 +43,17 @@ void sherd_lmdb_cleaner_add(struct sherd_lmdb_cleaner *c, uint16_t partition)
 
 void sherd_lmdb_cleaner_restart(struct sherd_lmdb_cleaner *c)
 {
-    memset(c->dirt, true, sizeof(c->dirt));
+    memset(c->dirt, true, c->totals->part_count);
 }
 
 int sherd_lmdb_cleaner_step(struct sherd_lmdb_cleaner *c, unsigned left)
 {
     /* This runs in every sync, and memchr() is far quicker than the loop at finding nothing. */
-    bool has_dirt = memchr(c->dirt, true, sizeof(c->dirt)) != NULL;
+    bool has_dirt = memchr(c->dirt, true, c->totals->part_count) != NULL;
     int rc = 0;
 
     sherd_lmdb_shift_begin(&c->shift);
-    for (uint16_t p = 0; has_dirt && rc == 0 && p < SHERD_PARTITIONS && left > 0; p++)
+    for (uint16_t p = 0; has_dirt && rc == 0 && p < c->totals->part_count && left > 0; p++)
         if (c->dirt[p]) rc = clean_records(c, p, &left);
     return rc;
 }

@@ -124,7 +124,7 @@ static int copy_rest(struct sherd_lmdb_turn *t, void *context)
     if (rc == 0) rc = sherd_lmdb_rest_each(rest, SHERD_LMDB_SHARDS, put, &c);
     if (rc == 0) rc = sherd_lmdb_rest_each(rest, SHERD_LMDB_NOTES, put_piece, &c);
     for (int i = 0; rc == 0 && i < 2; i++) {
-        memset(t->metadata->touched, true, sizeof(t->metadata->touched));
+        memset(t->metadata->touched, true, t->metadata->now.part_count);
         rc = put_format(t);
         if (rc == 0) rc = commit(&c);
     }

@@ -124,7 +124,7 @@ int sherd_lmdb_journal_each(struct sherd_lmdb_journal *j,
 {
     int rc = 0;
 
-    for (uint16_t p = 0; rc == 0 && p < SHERD_PARTITIONS; p++) {
+    for (uint16_t p = 0; rc == 0 && p < j->totals->part_count; p++) {
         struct sherd_stored_name name = sherd_lmdb_name(j->totals, p, 0);
         struct sherd_bytes records;
         if (j->totals->parts[p].stats.keys == 0) continue;
@@ -162,6 +162,7 @@ static int index_entry(struct sherd_lmdb_journal *j, MDB_val key, MDB_val value)
     j->next++;
     if (sherd_lmdb_is_dropped(j->totals, name)) return 0;
     if (sherd_lmdb_index_reserve(&j->index[name.partition]) < 0) return -ENOMEM;
+    sherd_lmdb_use_part(&j->metadata->now, name.partition); /* its entries may all be deletes */
     sherd_lmdb_index_set(&j->index[name.partition], name.hash, number);
     return 0;
 }
@@ -199,8 +200,8 @@ int sherd_lmdb_journal_replace(struct sherd_lmdb_journal *j, uint16_t partition,
 
     sherd_stored_numbered_key(j->next, name, bytes);
     sherd_bytes_put_u32(j->env->value + size, sherd_stored_crc(db_key, after));
-    sherd_lmdb_digest(&j->metadata->now.parts[partition], name, before);
-    sherd_lmdb_digest(&j->metadata->now.parts[partition], name, after);
+    sherd_lmdb_digest(sherd_lmdb_use_part(&j->metadata->now, partition), name, before);
+    sherd_lmdb_digest(sherd_lmdb_use_part(&j->metadata->now, partition), name, after);
     j->env->changed = j->metadata->touched[partition] = true;
     j->space->put_bytes += 2 * (key.mv_size + data.mv_size) + SHERD_LMDB_CHANGE_BYTES;
     j->space->copy_bytes += SHERD_LMDB_CHANGE_BYTES;
@@ -264,7 +265,7 @@ static int merge_run(struct sherd_lmdb_journal *j, struct sherd_stored_name name
 /* Whether any key has its value in the entry of this number. Slow. */
 static bool is_needed(const struct sherd_lmdb_journal *j, uint64_t number)
 {
-    for (unsigned p = 0; p < SHERD_PARTITIONS; p++)
+    for (unsigned p = 0; p < j->totals->part_count; p++)
         for (uint32_t i = 0; i < j->index[p].count; i++)
             if (j->index[p].items[i].number == number) return true;
     return false;

@@ -4,6 +4,7 @@
 #include <sherd/ecc.h>
 #include <stdlib.h>
 
+#include "client/base/sparse.h"
 #include "coord/base/assert.h"
 #include "coord/wire/wire.h"
 #include "server/store/lmdb/open.h"
@@ -46,7 +47,7 @@ static struct sherd_lmdb *lmdb_of(struct sherd_store *s) { return (struct sherd_
 
 struct sherd_lmdb_turn *sherd_lmdb_turn_of(struct sherd_store *s) { return &lmdb_of(s)->turn; }
 
-static struct sherd_lmdb_part *part_of(struct sherd_lmdb *m, uint16_t partition)
+static const struct sherd_lmdb_part *part_of(struct sherd_lmdb *m, uint16_t partition)
 {
     SHERD_ASSERT(partition < SHERD_PARTITIONS);
     return &m->metadata.now.parts[partition];
@@ -400,7 +401,7 @@ static int lmdb_strip(struct sherd_store *s, const struct sherd_store_key *key, 
 static void lmdb_drop_partition(struct sherd_store *s, uint16_t partition)
 {
     struct sherd_lmdb *m = lmdb_of(s);
-    struct sherd_lmdb_part *part = part_of(m, partition);
+    const struct sherd_lmdb_part *part = part_of(m, partition);
     int rc = m->env.fault;
 
     if (rc < 0) {
@@ -415,7 +416,8 @@ static void lmdb_drop_partition(struct sherd_store *s, uint16_t partition)
     sherd_lmdb_cleaner_add(&m->cleaner, partition);
     sherd_segments_note_drop(&m->shards.segments, partition);
     sherd_store_undecided_drop(&m->metadata.now.undecided, part->stats.undecided);
-    *part = (struct sherd_lmdb_part){.generation = part->generation + 1};
+    *sherd_lmdb_use_part(&m->metadata.now, partition) =
+        (struct sherd_lmdb_part){.generation = part->generation + 1};
     m->was_written = m->env.changed = m->metadata.touched[partition] = true;
     sherd_lmdb_index_fini(&m->journal.index[partition]);
 }
@@ -504,7 +506,7 @@ static void lmdb_stats(const struct sherd_store *s, struct sherd_store_stats *ou
     const struct sherd_lmdb *m = (const struct sherd_lmdb *)s;
 
     *out = (struct sherd_store_stats){.bytes = META_BYTES};
-    for (unsigned p = 0; p < SHERD_PARTITIONS; p++) {
+    for (unsigned p = 0; p < m->metadata.now.part_count; p++) {
         const struct sherd_store_stats *part = &m->metadata.now.parts[p].stats;
         out->bytes += part->bytes;
         out->keys += part->keys;
@@ -590,7 +592,7 @@ static void init_modules(struct sherd_lmdb *m, uint32_t sync_ms)
 
 int sherd_store_lmdb_open(const struct sherd_store_lmdb_config *config, struct sherd_store **out)
 {
-    struct sherd_lmdb *m = calloc(1, sizeof(*m));
+    struct sherd_lmdb *m = sherd_sparse_alloc(sizeof(*m));
     int rc;
 
     if (!m) return -ENOMEM;

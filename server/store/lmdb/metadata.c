@@ -6,7 +6,6 @@
 
 void sherd_lmdb_metadata_init(struct sherd_lmdb_metadata *meta, struct sherd_lmdb_env *env)
 {
-    memset(meta, 0, sizeof(*meta));
     meta->env = env;
 }
 
@@ -189,7 +188,7 @@ int sherd_lmdb_metadata_put_totals(struct sherd_lmdb_metadata *meta)
 {
     int rc = 0;
 
-    for (unsigned p = 0; rc == 0 && p < SHERD_PARTITIONS; p++)
+    for (unsigned p = 0; rc == 0 && p < meta->now.part_count; p++)
         if (meta->touched[p]) rc = put_part(meta, p);
     return rc == 0 ? put_state(meta) : rc;
 }
@@ -204,16 +203,16 @@ static void free_note(struct sherd_lmdb_note *note, const struct sherd_lmdb_note
 
 void sherd_lmdb_metadata_keep(struct sherd_lmdb_metadata *meta)
 {
-    meta->synced = meta->now;
+    sherd_lmdb_copy_totals(&meta->synced, &meta->now);
     for (unsigned i = 0; i < SHERD_NOTES; i++)
         free_note(&meta->note_synced[i], &meta->note_now[i]);
-    memset(meta->touched, 0, sizeof(meta->touched));
+    memset(meta->touched, 0, meta->now.part_count);
 }
 
 void sherd_lmdb_metadata_undo(struct sherd_lmdb_metadata *meta)
 {
-    meta->now = meta->synced;
+    memset(meta->touched, 0, meta->now.part_count);
+    sherd_lmdb_copy_totals(&meta->now, &meta->synced);
     for (unsigned i = 0; i < SHERD_NOTES; i++)
         free_note(&meta->note_now[i], &meta->note_synced[i]);
-    memset(meta->touched, 0, sizeof(meta->touched));
 }

@@ -22,6 +22,7 @@ struct sherd_lmdb_metadata {
     bool touched[SHERD_PARTITIONS]; /* the totals differ from those in the database */
 };
 
+/* `meta` is all zero. */
 void sherd_lmdb_metadata_init(struct sherd_lmdb_metadata *meta, struct sherd_lmdb_env *env);
 void sherd_lmdb_metadata_fini(struct sherd_lmdb_metadata *meta);
 

@@ -100,7 +100,7 @@ static int open_segments(struct sherd_lmdb_turn *t, struct sherd_store *store)
     if (rc == 0) rc = sherd_lmdb_turn_begin(t);
     if (rc == 0)
         rc = sherd_lmdb_errno(sherd_lmdb_journal_each(t->journal, count_shards, &counting));
-    for (unsigned i = 0; i < SHERD_PARTITIONS; i++)
+    for (unsigned i = 0; i < t->metadata->now.part_count; i++)
         if (t->metadata->now.parts[i].damaged) store->forgotten[i / 8] |= (uint8_t)(1u << i % 8);
     return rc;
 }
@@ -127,7 +127,7 @@ int sherd_lmdb_open(struct sherd_lmdb_folder *folder, struct sherd_lmdb_turn *t,
     if (rc == 0) rc = open_segments(t, store);
     if (rc == 0) rc = sherd_lmdb_metadata_load(t->metadata);
     sherd_lmdb_turn_end(t);
-    t->metadata->synced = t->metadata->now;
+    sherd_lmdb_copy_totals(&t->metadata->synced, &t->metadata->now);
     t->committed_us = t->written_us = sherd_clock_now_us();
     sherd_lmdb_cleaner_restart(t->cleaner);
     if (rc == 0) sherd_lmdb_shrink_if_due(t, true);

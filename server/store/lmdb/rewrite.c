@@ -156,7 +156,7 @@ static int check_copy(const struct rewrite *r)
 
     /* With nothing to undo, `synced` is free to take the totals that the check finds. */
     if (rc == 0) rc = sherd_lmdb_check(fd, r->to.folder->identity, &metadata->synced);
-    metadata->synced = metadata->now;
+    sherd_lmdb_copy_totals(&metadata->synced, &metadata->now);
     return rc;
 }
 
@@ -207,7 +207,7 @@ static uint64_t record_bytes(const struct sherd_lmdb_turn *t)
 {
     uint64_t bytes = 0;
 
-    for (unsigned p = 0; p < SHERD_PARTITIONS; p++)
+    for (unsigned p = 0; p < t->metadata->now.part_count; p++)
         bytes += t->metadata->now.parts[p].stats.bytes - t->metadata->now.parts[p].segment_bytes;
     return bytes;
 }
@@ -248,7 +248,7 @@ int sherd_lmdb_upgrade(struct sherd_lmdb_turn *t)
     int rc = sherd_segments_remove_all(directory); /* those of an attempt that was killed */
     uint64_t bytes = 0;
 
-    for (unsigned p = 0; p < SHERD_PARTITIONS; p++)
+    for (unsigned p = 0; p < totals->part_count; p++)
         bytes += totals->parts[p].stats.bytes;
     if (rc == 0) rc = sherd_lmdb_folder_remove_new(t->env->folder);
     /* To try anyway would fill the disk for all who share it. */
@@ -257,9 +257,9 @@ int sherd_lmdb_upgrade(struct sherd_lmdb_turn *t)
     totals->next_id = totals->tail_id = FIRST_ADDRESS;
     if (rc == 0) rc = sherd_lmdb_shards_open(t->shards);
     t->shards->is_stale = false; /* the tail is empty, and the database has the old shards */
-    memset(t->metadata->touched, true, sizeof(t->metadata->touched));
+    memset(t->metadata->touched, true, totals->part_count);
     if (rc == 0) rc = make_copy(t, true, record_bytes(t));
-    memset(t->metadata->touched, false, sizeof(t->metadata->touched));
+    memset(t->metadata->touched, false, totals->part_count);
     sherd_segments_fini(&t->shards->segments);
     if (rc == 0) return install(t);
     sherd_segments_remove_all(directory);

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "client/base/clock.h"
+#include "client/base/sparse.h"
 #include "coord/base/assert.h"
 #include "server/store/lost.h"
 #include "server/store/memory/table.h"
@@ -39,6 +40,7 @@ struct memory {
     uint64_t idle_hole_bytes;  /* that are still to be closed */
     struct sherd_slabs slabs;
     struct sherd_store_spares spares;
+    uint16_t table_count; /* the tables from here on have never been used */
     struct sherd_store_table tables[SHERD_PARTITIONS];
     struct sherd_store_shards shards[SHERD_PARTITIONS];
 };
@@ -54,8 +56,11 @@ static struct memory *memory_of(struct sherd_store *s) { return (struct memory *
 
 static struct sherd_store_table *table_of(struct sherd_store *s, uint16_t partition)
 {
+    struct memory *m = memory_of(s);
+
     SHERD_ASSERT(partition < SHERD_PARTITIONS);
-    return &memory_of(s)->tables[partition];
+    if (partition >= m->table_count) m->table_count = (uint16_t)(partition + 1);
+    return &m->tables[partition];
 }
 
 /* What depends on whether an entry is committed. Unsigned sums may wrap on the way: `times` is 1 or
@@ -121,7 +126,7 @@ static void count_shrinking(struct memory *m, const struct sherd_store_table *t,
     m->tables_bytes -= before - after;
     if (after == before || before != m->table_bytes_max) return;
     m->table_bytes_max = 0;
-    for (size_t i = 0; i < SHERD_PARTITIONS; i++)
+    for (size_t i = 0; i < m->table_count; i++)
         m->table_bytes_max = MAX(m->table_bytes_max, sherd_store_table_bytes(&m->tables[i]));
 }
 
@@ -587,7 +592,7 @@ static void memory_stats(const struct sherd_store *s, struct sherd_store_stats *
 static void memory_close(struct sherd_store *s)
 {
     if (!s) return;
-    for (unsigned p = 0; p < SHERD_PARTITIONS; p++)
+    for (unsigned p = 0; p < memory_of(s)->table_count; p++)
         memory_drop_partition(s, (uint16_t)p);
     sherd_store_spares_fini(&memory_of(s)->spares);
     sherd_slabs_fini(&memory_of(s)->slabs);
@@ -620,7 +625,7 @@ static const struct sherd_store_ops memory_ops = {
 
 int sherd_store_memory_open(uint64_t bytes_max, struct sherd_store **out)
 {
-    struct memory *m = calloc(1, sizeof(*m));
+    struct memory *m = sherd_sparse_alloc(sizeof(*m));
 
     if (!m) return -ENOMEM;
     m->store.ops = &memory_ops;

@@ -4,6 +4,7 @@
 #include <sherd/ecc.h>
 #include <stdlib.h>
 
+#include "coord/base/sparse.h"
 #include "server/store/lmdb/format/index.h"
 #include "server/store/lmdb/format/pages.h"
 #include "server/store/lost.h"
@@ -42,10 +43,17 @@ struct check {
     struct sherd_stored_record record;
 };
 
+void sherd_lmdb_copy_totals(struct sherd_lmdb_totals *to, const struct sherd_lmdb_totals *from)
+{
+    uint16_t count = to->part_count > from->part_count ? to->part_count : from->part_count;
+
+    memcpy(to, from, offsetof(struct sherd_lmdb_totals, parts) + count * sizeof(from->parts[0]));
+}
+
 void sherd_lmdb_count(struct sherd_lmdb_totals *totals, uint16_t partition,
                       const struct sherd_stored_record *r, int times)
 {
-    struct sherd_store_stats *s = &totals->parts[partition].stats;
+    struct sherd_store_stats *s = &sherd_lmdb_use_part(totals, partition)->stats;
     uint64_t by = (uint64_t)times; /* sums may wrap on the way */
 
     s->keys += by;
@@ -282,7 +290,7 @@ static int take_value(struct check *c, enum tree tree, const struct sherd_lmdb_n
     if (read_label(c, tree, node, &l) < 0) return -EUCLEAN;
     if (!is_newest(c, &l)) return 0;
     if (sherd_stored_check_named(l.name, node->value, &bytes) < 0) return -EUCLEAN;
-    sherd_lmdb_digest(&c->totals->parts[l.name.partition], l.name, bytes);
+    sherd_lmdb_digest(sherd_lmdb_use_part(c->totals, l.name.partition), l.name, bytes);
     return count_records(c, l.name, bytes);
 }
 
@@ -347,7 +355,8 @@ static bool is_complete(const struct check *c, unsigned partition)
 static void take_noted(struct check *c)
 {
     for (unsigned i = 0; i < SHERD_PARTITIONS; i++) {
-        c->totals->parts[i].generation = c->noted[i].generation;
+        if (c->noted[i].generation == 0 && !c->noted[i].damaged) continue;
+        sherd_lmdb_use_part(c->totals, (uint16_t)i)->generation = c->noted[i].generation;
         c->totals->parts[i].damaged = c->noted[i].damaged;
     }
 }
@@ -381,7 +390,7 @@ static int check_file(int fd, uint64_t identity, enum sherd_lmdb_newest which,
     int rc;
 
     if (!c) return -ENOMEM;
-    *out = (struct sherd_lmdb_totals){0};
+    sherd_sparse_zero(out, sizeof(*out));
     c->totals = out;
     c->identity = identity;
     rc = sherd_lmdb_pages_open(&pages, fd, which);
@@ -423,7 +432,8 @@ static int find_notes(struct sherd_lmdb_rest *r)
         if (!is_whole && !is_saved(c, i)) return -EUCLEAN;
     take_noted(c);
     for (unsigned i = 0; i < SHERD_PARTITIONS; i++)
-        if (!is_whole && !c->has_part[i]) c->totals->parts[i].damaged = true;
+        if (!is_whole && !c->has_part[i])
+            sherd_lmdb_use_part(c->totals, (uint16_t)i)->damaged = true;
     return 0;
 }
 
@@ -431,9 +441,11 @@ static int find_notes(struct sherd_lmdb_rest *r)
 static void find_whole(struct check *c)
 {
     for (unsigned i = 0; i < SHERD_PARTITIONS; i++) {
-        struct sherd_lmdb_part *part = &c->totals->parts[i];
+        const struct sherd_lmdb_part *part = &c->totals->parts[i];
         bool damaged = part->damaged || !is_complete(c, i);
-        if (damaged) *part = (struct sherd_lmdb_part){part->generation, .damaged = true};
+        if (damaged)
+            *sherd_lmdb_use_part(c->totals, (uint16_t)i) =
+                (struct sherd_lmdb_part){part->generation, .damaged = true};
     }
 }
 
@@ -463,7 +475,7 @@ int sherd_lmdb_rest_find(int fd, uint64_t identity, struct sherd_lmdb_totals *ou
     rc = find_newest(fd, identity, &newest, out);
     if (rc < 0) return rc;
     c = &r->check;
-    *out = (struct sherd_lmdb_totals){0};
+    sherd_sparse_zero(out, sizeof(*out));
     c->totals = out;
     c->identity = identity;
     rc = sherd_lmdb_pages_open(&r->pages, fd, newest);

@@ -40,7 +40,7 @@ enum {
     SHERD_LMDB_NOTE_KEY_BYTES_MAX = 4,
     SHERD_LMDB_PART_KEY_BYTES = 3,
     SHERD_LMDB_PIECE_BYTES = 2000,
-    SHERD_LMDB_PIECES_MAX = 4096, /* the largest map has half as many */
+    SHERD_LMDB_PIECES_MAX = 32768, /* the largest map has half as many */
     SHERD_LMDB_PART_BYTES = 21,
     SHERD_LMDB_STATE_BYTES = 24 + 4 * SHERD_NOTES,
 };
@@ -55,13 +55,25 @@ struct sherd_lmdb_part {
 };
 
 struct sherd_lmdb_totals {
-    struct sherd_lmdb_part parts[SHERD_PARTITIONS];
     struct sherd_store_undecided undecided;
     uint32_t note_crcs[SHERD_NOTES];
     uint64_t next_id; /* the address of the next shard */
     uint64_t tail_id; /* the bytes from here to there are in the database, and not in a segment */
     bool has_older_format;
+    uint16_t part_count; /* the parts from here on are all zero, and no loop need visit them */
+    struct sherd_lmdb_part parts[SHERD_PARTITIONS];
 };
+
+/* Returns a part that is about to be changed. */
+static inline struct sherd_lmdb_part *sherd_lmdb_use_part(struct sherd_lmdb_totals *totals,
+                                                          uint16_t partition)
+{
+    if (partition >= totals->part_count) totals->part_count = (uint16_t)(partition + 1);
+    return &totals->parts[partition];
+}
+
+/* Copies only the parts that either of them uses. `to` is valid, or all zero. */
+void sherd_lmdb_copy_totals(struct sherd_lmdb_totals *to, const struct sherd_lmdb_totals *from);
 
 /* Adds a record, and takes one away again (`times` -1). */
 void sherd_lmdb_count(struct sherd_lmdb_totals *totals, uint16_t partition,

@@ -67,6 +67,7 @@ void sherd_lmdb_index_remove(struct sherd_lmdb_index *index, uint32_t first, uin
 
 void sherd_lmdb_index_fini(struct sherd_lmdb_index *index)
 {
+    if (!index->items) return; /* the pages of unused partitions stay unwritten */
     free(index->items);
     *index = (struct sherd_lmdb_index){0};
 }
