@@ -11,10 +11,10 @@
 #include "client/base/log.h"
 #include "client/daemon/notify.h"
 #include "client/net/curve.h"
-#include "client/net/tcp.h"
 #include "coord/membership/membership.h"
 #include "coord/membership/newcomer.h"
 #include "coord/wire/wire.h"
+#include "server/common/address.h"
 
 enum {
     QUIET_MS = 1000, /* most are done by then */
@@ -43,8 +43,7 @@ static void *connect_keeper(const struct sherd_starting *s, const char *endpoint
     if (!socket) return NULL;
     zmq_setsockopt(socket, ZMQ_IMMEDIATE, &on, sizeof(on));
     zmq_setsockopt(socket, ZMQ_LINGER, &off, sizeof(off));
-    sherd_tcp_set_options(socket, endpoint);
-    if (sherd_curve_set_client(socket, s->keys) == 0 && zmq_connect(socket, endpoint) == 0)
+    if (sherd_curve_set_client(socket, s->keys) == 0 && sherd_address_connect(socket, endpoint) > 0)
         return socket;
     zmq_close(socket);
     return NULL;
