@@ -22,6 +22,16 @@ bool sim_losses_is_intact(const struct sim_cluster *c, uint16_t partition,
            state->forgotten != x->incarnation[slot];
 }
 
+/* A takeover may need the node that voted as a witness, also after it has handed its slot over. */
+static bool lacks_witness(const struct sim_cluster *c, const struct sherd_epoch *x, uint8_t slot)
+{
+    const struct sim_node *n = &c->node[x->node[slot]];
+
+    return c->config.takeover &&
+           (sim_map_find(c, x->epoch)->nodes[n->id].incarnation != n->incarnation ||
+            !sherd_map_descends(c->keeper.file->map, n->all.term, n->all.version));
+}
+
 /* How many more voters of `x` may lose their state before a value that q of them hold has fewer
  * than k shards, or a conditional write cannot be judged (PROTOCOL 9.2); negative: too many have. A
  * value without parity needs them all. */
@@ -34,7 +44,8 @@ static int to_spare(const struct sim_cluster *c, uint16_t partition,
     for (uint32_t rest = x->voters; rest; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         bool rots = c->weather.rot != 0 && p->node[slot] == c->weather.rotten;
-        if (rots || !sim_losses_is_intact(c, partition, p, x, slot)) left--;
+        if (rots || !sim_losses_is_intact(c, partition, p, x, slot) || lacks_witness(c, x, slot))
+            left--;
     }
     return left;
 }

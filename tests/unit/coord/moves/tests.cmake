@@ -1,0 +1,1 @@
+sherd_add_test(unit move LINKS sherd_coord)
