@@ -234,6 +234,23 @@ int sherd_state_dir_check_cluster(const struct sherd_conf *conf,
     return -EXDEV;
 }
 
+static bool count_current(void *context, bool is_of_keeper, struct sherd_bytes map)
+{
+    struct census *c = context;
+
+    if (is_of_keeper && map.size == 0) c->is_keeper_of_other = true;
+    return count_cluster(c, is_of_keeper, map);
+}
+
+bool sherd_state_dir_is_cluster_current(const struct sherd_conf *conf,
+                                        const struct sherd_credential *credential, uint64_t cluster)
+{
+    struct census c = {.own = cluster};
+
+    query(conf, credential, !conf->is_keeper_lost, count_current, &c);
+    return c.is_own_found || (!c.is_keeper_of_other && 2 * c.nodes_of_other <= conf->node_count);
+}
+
 int sherd_state_dir_set_aside(const struct sherd_conf *conf)
 {
     char own[SHERD_STORE_PATH_BYTES_MAX], aside[PATH_BYTES_MAX];

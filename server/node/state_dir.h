@@ -29,6 +29,12 @@ int sherd_state_dir_check(const struct sherd_conf *conf, const struct sherd_cred
 int sherd_state_dir_check_cluster(const struct sherd_conf *conf,
                                   const struct sherd_credential *credential, uint64_t cluster);
 
+/* Before a server without a disk loads a memory image of `cluster`. False if the keeper or most
+ * nodes are of another cluster, or if the keeper has no map, as before --init. It logs nothing. */
+bool sherd_state_dir_is_cluster_current(const struct sherd_conf *conf,
+                                        const struct sherd_credential *credential,
+                                        uint64_t cluster);
+
 /* Renames this node's damaged store to the first free one of store-N.damaged, store-N.damaged.2,
  * and so on. */
 int sherd_state_dir_set_aside(const struct sherd_conf *conf);
