@@ -30,6 +30,7 @@ static void begin(struct sherd_keeper_authority *a, struct sherd_membership_conf
     config.vacate_after_ms = a->conf->vacate_after_ms;
     config.move_after_ms = a->conf->move_after_ms;
     config.cache_after_ms = a->conf->cache_after_ms;
+    config.rebalances = true;
     config.republish = sherd_node_list_apply(map, a->conf, config.republish) && map->version != 0;
     while (config.cluster == 0)
         arc4random_buf(&config.cluster, sizeof(config.cluster));
