@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "coord/balance/balance.h"
 #include "coord/base/assert.h"
 #include "coord/map/placement.h"
 #include "coord/membership/succession.h"
@@ -10,9 +11,8 @@
 
 /* ---- holders ---- */
 
-/* Weighs each node by the slots that it is still owed: hashing by the plain weight leaves one node
- * in thirty with a third too much, and the beginning is the one chance to do better without moving
- * anything. Zones still come first. */
+/* Weighs each node by the slots that it is still owed, which leaves the planner little to correct.
+ * Zones still come first. */
 static void weigh(const struct sherd_map *map, const struct sherd_namespace *ns,
                   const uint32_t *load, struct sherd_node *nodes)
 {
@@ -30,17 +30,17 @@ static void weigh(const struct sherd_map *map, const struct sherd_namespace *ns,
 }
 
 static bool place(struct sherd_membership *m, const struct sherd_namespace *ns, uint16_t partition,
-                  const bool *usable, uint32_t *load, struct sherd_succession *out)
+                  const bool *usable, uint32_t *load)
 {
+    uint16_t *holders = m->next->partitions[partition].node;
     uint8_t n = (uint8_t)(ns->k + ns->m);
 
     weigh(m->map, ns, load, m->next->nodes);
-    if (sherd_placement_choose(m->next->nodes, m->map->node_count, usable, partition, n,
-                               out->node) < n)
+    if (sherd_placement_choose(m->next->nodes, m->map->node_count, usable, partition, n, holders) <
+        n)
         return false;
     for (uint8_t slot = 0; slot < n; slot++)
-        load[out->node[slot]]++;
-    out->voters = out->fresh = sherd_slots_below(n);
+        load[holders[slot]]++;
     return true;
 }
 
@@ -48,17 +48,25 @@ bool sherd_namespaces_begin(struct sherd_membership *m, const struct sherd_names
                             const bool *usable)
 {
     uint32_t load[SHERD_NODES_MAX] = {0};
-    bool enough = true;
+    bool takes[SHERD_NODES_MAX] = {false}, enough = true;
 
-    for (uint16_t i = ns->first; enough && i < ns->first + ns->partitions; i++) {
-        struct sherd_succession all = {.epoch = true, .reset = true};
-
-        enough = place(m, ns, i, usable, load, &all);
-        if (enough) sherd_succession_apply(m->next, i, &all);
-    }
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        takes[i] = usable[i] && sherd_placement_is_open(&m->map->nodes[i]);
+    for (uint16_t i = ns->first; enough && i < ns->first + ns->partitions; i++)
+        enough = place(m, ns, i, takes, load);
     for (uint16_t i = 0; i < m->map->node_count; i++)
         m->next->nodes[i].weight = m->map->nodes[i].weight;
-    return enough;
+    if (!enough) return false;
+
+    sherd_balance_spread(m->next, ns, takes);
+    for (uint16_t i = ns->first; i < ns->first + ns->partitions; i++) {
+        struct sherd_succession all = {.epoch = true, .reset = true};
+
+        all.voters = all.fresh = sherd_slots_below((uint8_t)(ns->k + ns->m));
+        memcpy(all.node, m->next->partitions[i].node, sizeof(all.node));
+        sherd_succession_apply(m->next, i, &all);
+    }
+    return true;
 }
 
 /* ---- changes ---- */
@@ -84,7 +92,7 @@ static bool are_enough(const struct sherd_map *map, const struct sherd_namespace
 
     if (ns->strategy == SHERD_STRATEGY_RAFT) return true;
     for (uint16_t i = 0; i < map->node_count; i++)
-        count += alive[i] && map->nodes[i].weight != 0;
+        count += alive[i] && sherd_placement_is_open(&map->nodes[i]);
     return count >= (unsigned)ns->k + ns->m;
 }
 
