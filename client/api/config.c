@@ -4,15 +4,12 @@
 #include <stdio.h>
 
 #include "client/api/client.h"
-#include "client/api/nodes.h"
-#include "client/base/clock.h"
+#include "client/api/map_change.h"
 #include "client/base/conf.h"
 #include "client/base/conf_settings.h"
 #include "coord/membership/map_codec.h"
 
 _Static_assert((int)SHERD_CONFIG_CLUSTER == (int)SHERD_NO_NODE, "both stand for the cluster");
-
-enum { ASK_AGAIN_US = 1000000 }; /* a keeper that ends forgets a change that it has not published */
 
 const char *sherd_config_name(size_t index)
 {
@@ -59,20 +56,10 @@ bool sherd_config_check(uint16_t node, const char *name, const char *value, char
     return describe(node, name, value, &change, why, why_size);
 }
 
-static enum sherd_outcome outcome_of(const struct sherd_question *q)
+static bool is_in(const struct sherd_map *map, const void *context)
 {
-    if (q->outcome != SHERD_DENIED) return q->outcome;
-    switch (q->reason) {
-    case SHERD_REASON_DENIED: return SHERD_DENIED;
-    case SHERD_REASON_MISSING: return SHERD_NOT_FOUND;
-    case SHERD_REASON_STRANGER: return SHERD_NO_QUORUM;
-    case SHERD_REASON_SEALING: return SHERD_TIMEOUT; /* it is busy with another change */
-    default: return SHERD_BAD_ARGUMENT;
-    }
-}
+    const struct sherd_setting_change *change = context;
 
-static bool is_in(const struct sherd_map *map, const struct sherd_setting_change *change)
-{
     if (change->node != SHERD_NO_NODE && change->node >= map->node_count) return false;
 
     const struct sherd_settings *settings =
@@ -82,60 +69,16 @@ static bool is_in(const struct sherd_map *map, const struct sherd_setting_change
            settings->values[change->setting] == change->value;
 }
 
-/* Offers the change to the keeper, and waits a while for a map that has it. TIMEOUT: the keeper did
- * not take it. UNCERTAIN: it did, or may have. */
-static int try_change(struct sherd_client *c, const struct sherd_setting_change *change,
-                      enum sherd_outcome *outcome)
-{
-    struct sherd_engine *e = sherd_client_engine(c);
-    uint8_t body[SHERD_SETTING_CHANGE_BYTES];
-    struct sherd_question q = {.node = SHERD_KEEPER, .kind = SHERD_CONFIGURE, .want = SHERD_SEALED};
-
-    q.body = (struct sherd_bytes){body, sizeof(body)};
-    sherd_setting_change_encode(change, body);
-
-    int rc = sherd_nodes_ask(c, &q, 1);
-    uint64_t end_us = sherd_clock_now_us() + ASK_AGAIN_US;
-
-    *outcome = outcome_of(&q);
-    if (rc == 0 && *outcome == SHERD_TIMEOUT) return sherd_engine_poll(e, SHERD_POLL_MS);
-    while (rc >= 0 && *outcome == SHERD_OK) {
-        const struct sherd_map *map = sherd_engine_map(e);
-
-        if (map && map->version > q.map_version && is_in(map, change)) break;
-        if (sherd_clock_now_us() >= end_us) *outcome = SHERD_UNCERTAIN;
-        sherd_engine_refresh(e);
-        rc = sherd_engine_poll(e, SHERD_POLL_MS);
-    }
-    return rc;
-}
-
-static int make_change(struct sherd_client *c, const struct sherd_setting_change *change,
-                       uint64_t end_us, enum sherd_outcome *outcome)
-{
-    bool may_be_taken = false;
-    int rc;
-
-    do {
-        rc = try_change(c, change, outcome);
-        if (may_be_taken && *outcome != SHERD_OK) *outcome = SHERD_UNCERTAIN;
-        may_be_taken = *outcome == SHERD_UNCERTAIN;
-    } while (rc >= 0 && (may_be_taken || *outcome == SHERD_TIMEOUT) &&
-             sherd_clock_now_us() < end_us);
-    return rc;
-}
-
 int sherd_config_set(struct sherd_client *c, uint16_t node, const char *name, const char *value,
                      enum sherd_outcome *outcome)
 {
-    uint64_t end_us = sherd_clock_now_us() + sherd_client_timeout_ms(c) * UINT64_C(1000);
-    struct sherd_setting_change change;
+    uint8_t body[SHERD_SETTING_CHANGE_BYTES];
+    struct sherd_setting_change setting;
+    struct sherd_map_change change = {SHERD_CONFIGURE, {body, sizeof(body)}, is_in, &setting};
 
-    if (!describe(node, name, value, &change, NULL, 0)) return -EINVAL;
-
-    int rc = make_change(c, &change, end_us, outcome);
-    if (rc >= 0 && *outcome == SHERD_OK) rc = sherd_nodes_await_map(c, end_us);
-    return rc < 0 ? rc : 0;
+    if (!describe(node, name, value, &setting, NULL, 0)) return -EINVAL;
+    sherd_setting_change_encode(&setting, body);
+    return sherd_map_change_make(c, &change, outcome);
 }
 
 int sherd_config_get(struct sherd_client *c, uint16_t node, const char *name, uint64_t *value,
