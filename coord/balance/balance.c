@@ -2,6 +2,7 @@
 
 #include "coord/balance/shares.h"
 #include "coord/base/assert.h"
+#include "coord/map/placement.h"
 
 enum {
     SLOT = SHERD_SHARE_SLOT,
@@ -369,12 +370,7 @@ static void begin(struct search *s, const bool *usable)
     bool present[SHERD_NODES_MAX];
 
     memcpy(present, usable, map->node_count * sizeof(*usable));
-    for (const struct sherd_partition *p = map->partitions;
-         p < map->partitions + map->partition_count; p++) {
-        for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1)
-            present[p->node[sherd_slots_first(rest)]] = true;
-        if (p->move.incarnation != 0) present[p->move.target] = true;
-    }
+    sherd_placement_add_holders(map, present);
     sherd_sharers_init(&s->sharers, map, present);
     for (uint16_t i = 0; i < map->node_count; i++)
         s->takes[i] = usable[i] && s->sharers.weight[i] != 0;

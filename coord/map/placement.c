@@ -109,6 +109,16 @@ uint8_t sherd_placement_choose(const struct sherd_node *nodes, uint16_t node_cou
     return filled;
 }
 
+void sherd_placement_add_holders(const struct sherd_map *map, bool *nodes)
+{
+    for (const struct sherd_partition *p = map->partitions;
+         p < map->partitions + map->partition_count; p++) {
+        for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1)
+            nodes[p->node[sherd_slots_first(rest)]] = true;
+        if (p->move.incarnation != 0) nodes[p->move.target] = true;
+    }
+}
+
 uint32_t sherd_placement_crowded(const struct sherd_node *nodes, const struct sherd_partition *p)
 {
     struct sherd_quorum quorum = sherd_quorum_of(sherd_partition_slots(p), p->k);

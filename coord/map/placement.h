@@ -31,6 +31,9 @@ uint16_t sherd_placement_replace(const struct sherd_node *nodes, uint16_t node_c
                                  const bool *usable, uint16_t partition, uint8_t n,
                                  const uint16_t *taken);
 
+/* Sets nodes[id] for each node that holds a slot, or is the target of a move. */
+void sherd_placement_add_holders(const struct sherd_map *map, bool *nodes);
+
 /* One slot for each zone without which `p` has no read quorum. None if it has no parity. */
 uint32_t sherd_placement_crowded(const struct sherd_node *nodes, const struct sherd_partition *p);
 

@@ -58,19 +58,41 @@ void cli_warnings_print_damage(const struct cli_node *node, size_t id)
     }
 }
 
-/* A warning, not a problem: nothing is missing, and no waiting would fix it. */
+/* Planned moves take no protection away, so they are no problem. */
+static void print_rebalance(const struct cli_health *h)
+{
+    const json_t *rebalance = json_object_get(h->keeper, "rebalance");
+    uint64_t moves = cli_stats_number(rebalance, NULL, "remaining");
+    uint64_t stranded = cli_stats_number(rebalance, NULL, "stranded");
+    char text[CLI_COUNT_TEXT];
+
+    if (json_is_true(json_object_get(rebalance, "paused")))
+        printf("rebalancing is paused with %s to move; 'sherd rebalance resume' continues it\n",
+               cli_show_count(text, moves, "slot"));
+    else if (moves != 0)
+        printf("rebalancing: %s to move; 'sherd rebalance status' shows the progress\n",
+               cli_show_count(text, moves, "slot"));
+    else if (stranded != 0)
+        printf("warning: %s cannot leave nodes that drain or have weight 0; see 'sherd rebalance "
+               "status'\n",
+               cli_show_count(text, stranded, "slot"));
+}
+
+/* A warning, not a problem: nothing is missing. */
 static void print_crowded_zones(const struct cli_health *h)
 {
+    uint64_t moves = cli_stats_number(h->keeper, "rebalance", "remaining");
     const char *zone;
     const json_t *count;
 
     if (!h->has_info) return;
     json_object_foreach(json_object_get(h->keeper, "crowded_zones"), zone, count)
     {
-        printf("warning: %lld of %u partitions could not be read without the nodes %s%s; see 'Add "
-               "a node' in docs/operations.md\n",
+        printf("warning: %lld of %u partitions could not be read without the nodes %s%s; %s\n",
                json_integer_value(count), h->info.partitions,
-               zone[0] ? "of the zone " : "that have no zone", zone);
+               zone[0] ? "of the zone " : "that have no zone", zone,
+               moves != 0 ? "the planned moves may fix that, see 'sherd rebalance status'"
+                          : "add nodes in other zones, and the data spreads by itself");
     }
 }
 
@@ -151,6 +173,7 @@ static void print_quotas(const struct cli_health *h, const struct cli_session *s
 void cli_warnings_print(const struct cli_health *h, const struct cli_session *s)
 {
     cli_keeper_view_print_warnings(h);
+    print_rebalance(h);
     print_crowded_zones(h);
     print_mixed_stores(h);
     print_deleted_stores(h);
