@@ -116,9 +116,9 @@ static int keep_change(struct sherd_key_requests *k, const struct sherd_store_ke
     unsigned at;
 
     if (store == k->stores->main) sherd_metadata_note_write(k->metadata);
-    if (change->stripped == 0) return store->ops->apply(store, key, record, change, frame);
+    if (change->stripped == 0) return sherd_records_apply(k->records, key, record, change, frame);
     at = (unsigned)__builtin_ctz(change->stripped);
-    return store->ops->strip(store, key, record->entries[at].handle);
+    return sherd_records_strip(k->records, key, record->entries[at].handle);
 }
 
 /* For who watches: a step may have made something visible. */
