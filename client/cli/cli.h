@@ -71,6 +71,7 @@ enum cli_option {
     CLI_TIER,
     CLI_MIN_SHARDS,
     CLI_LOST,
+    CLI_NUL,
     CLI_ATTR,
     CLI_ROLE,
     CLI_TABLES,
@@ -99,6 +100,7 @@ struct cli_attributes {
 
 struct cli_options {
     bool json, help, version, watch, accept_loss, gateway, purge, existing, lost;
+    bool null;
     unsigned questions;                         /* how often -h, --help or --version was given */
     cli_option_set given;                       /* CLI_TAKES() of what the command line has */
     const char *dir, *conf, *seeds, *name, *ns; /* NULL: not given */

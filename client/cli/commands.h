@@ -23,6 +23,8 @@ extern const struct cli_command cli_txn_ls, cli_txn_resolve;
 extern const struct cli_command cli_watch;
 /* scan.c, import.c */
 extern const struct cli_command cli_scan, cli_import, cli_verify;
+/* export.c */
+extern const struct cli_command cli_export;
 /* ns.c */
 extern const struct cli_command cli_ns_list, cli_ns_show;
 extern const struct cli_command cli_ns_create, cli_ns_set, cli_ns_drop;
