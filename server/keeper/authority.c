@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "client/base/log.h"
+#include "client/base/sparse.h"
 #include "coord/base/assert.h"
 #include "coord/membership/map_codec.h"
 #include "coord/membership/takeover.h"
@@ -118,8 +119,8 @@ static void begin_without(struct sherd_keeper_authority *a, bool init)
 static int load(struct sherd_keeper_authority *a)
 {
     /* With room for all namespaces that may come. */
-    a->membership.map = calloc(1, sherd_map_size(SHERD_PARTITIONS));
-    a->membership.next = calloc(1, sherd_map_size(SHERD_PARTITIONS));
+    a->membership.map = sherd_sparse_alloc(sherd_map_size(SHERD_PARTITIONS));
+    a->membership.next = sherd_sparse_alloc(sherd_map_size(SHERD_PARTITIONS));
     if (!a->membership.map || !a->membership.next) return -ENOMEM;
 
     int rc = sherd_office_read(a->office, SHERD_RECORD_MAP, &a->bytes, &a->size, &a->live);

@@ -8,6 +8,7 @@
 
 #include "client/base/clock.h"
 #include "client/base/log.h"
+#include "client/base/sparse.h"
 #include "client/net/frame.h"
 #include "server/keeper/audit.h"
 #include "server/keeper/listener.h"
@@ -243,7 +244,7 @@ static int go_public(struct sherd_keeper *k, char problem[SHERD_KEEPER_PROBLEM_S
 int sherd_keeper_start(const struct sherd_keeper_config *config, struct sherd_keeper **out,
                        char problem[SHERD_KEEPER_PROBLEM_SIZE])
 {
-    struct sherd_keeper *k = calloc(1, sizeof(*k));
+    struct sherd_keeper *k = sherd_sparse_alloc(sizeof(*k));
 
     if (!k) {
         snprintf(problem, SHERD_KEEPER_PROBLEM_SIZE, "no memory left");

@@ -290,7 +290,7 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
     case SHERD_UNSUPPORTED:
         why = "the engine raft needs a cluster on etcd; see 'sherd keeper migrate --help'";
         break;
-    case SHERD_FULL: why = "there are 16 namespaces, and there is no place for more"; break;
+    case SHERD_FULL: why = "there are 128 namespaces, and there is no place for more"; break;
     case SHERD_BAD_ARGUMENT:
         why = is_new
                   ? "a name has 1 to 31 of a-z, 0-9, '.', '_' and '-', a code 32 shards at most, "
@@ -443,7 +443,7 @@ const struct cli_command cli_ns_create = {
     .summary = "makes a namespace: keys of their own, with a code and rules of their own",
     .help =
         "Without --code it has that of 'default'. The code stays as it is; there must be as many\n"
-        "nodes up as it has shards. There may be 16 namespaces.\n\n"
+        "nodes up as it has shards. There may be 128 namespaces.\n\n"
         "A store is kept on disk and a cache in memory, unless --tier says otherwise. A store with "
         "two\n"
         "or more parity shards acknowledges a write only when k + 1 servers hold it; --min-shards\n"

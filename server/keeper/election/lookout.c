@@ -9,6 +9,7 @@
 
 #include "client/base/clock.h"
 #include "client/base/log.h"
+#include "client/base/sparse.h"
 #include "server/keeper/stored_map.h"
 #include "server/lease/move.h"
 
@@ -88,7 +89,7 @@ static void judge_map(struct sherd_lookout *l, const struct sherd_map *map)
 
 void sherd_lookout_judge(struct sherd_lookout *l)
 {
-    struct sherd_map *map = calloc(1, sherd_map_size(SHERD_PARTITIONS));
+    struct sherd_map *map = sherd_sparse_alloc(sherd_map_size(SHERD_PARTITIONS));
     struct sherd_lease_value record = {0};
     uint8_t *bytes = NULL;
     int rc = -ENOMEM;
