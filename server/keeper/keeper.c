@@ -10,6 +10,7 @@
 #include "client/base/log.h"
 #include "client/base/sparse.h"
 #include "client/net/frame.h"
+#include "server/common/address.h"
 #include "server/keeper/audit.h"
 #include "server/keeper/listener.h"
 #include "server/keeper/serve.h"
@@ -30,6 +31,7 @@ struct sherd_keeper {
     _Atomic uint64_t heard_most_ms;
     void *socket, *stop_in, *stop_out; /* ROUTER; PAIR in the thread, PAIR of who stops it */
     struct sherd_unread *unread;
+    struct sherd_address_follower follower;
 
     struct sherd_keeper_counters counters;
     struct sherd_keeper_authority authority;
@@ -115,6 +117,7 @@ static void *run(void *context)
             break;
         }
         sherd_unread_close_stalled(k->unread);
+        sherd_address_follow(&k->follower, k->authority.now_ms);
         note_majority(k);
         save_records(k);
         decide(k);
@@ -135,6 +138,7 @@ static int open_sockets(struct sherd_keeper *k, void *zmq_context)
     int rc = sherd_keeper_listen(&k->config, &k->socket, k->endpoint);
 
     if (rc < 0) return rc;
+    sherd_address_follower_init(&k->follower, k->socket, k->endpoint, k->config.conf);
     k->unread = sherd_unread_new(0); /* the least limit */
     if (!k->unread) return -ENOMEM;
     /* An address would not do: ZeroMQ gives a name back only some time after its socket is closed,
@@ -177,6 +181,7 @@ static void keeper_free(struct sherd_keeper *k)
 {
     sherd_keeper_server_fini(&k->server);
     sherd_keeper_peers_fini(&k->peers);
+    sherd_address_follower_fini(&k->follower);
     if (k->socket) zmq_close(k->socket);
     sherd_unread_free(k->unread);
     if (k->stop_in) zmq_close(k->stop_in);

@@ -29,26 +29,34 @@ static void with_port(const char *endpoint, const char *port, char out[SHERD_END
     snprintf(out, SHERD_ENDPOINT_BYTES_MAX, "%.*s:%s", host_size, endpoint, port);
 }
 
-/* Each address of a name would get another port, so only the first is used. */
+static int bind_address_to_any_port(const struct sherd_keeper_config *config, const char *address,
+                                    void **socket, char endpoint[SHERD_ENDPOINT_BYTES_MAX])
+{
+    char bound[SHERD_ENDPOINT_BYTES_MAX];
+    size_t size = sizeof(bound);
+
+    with_port(address, "*", bound);
+
+    int rc = bind_to(config, bound, socket);
+    if (rc < 0) return rc;
+    if (zmq_getsockopt(*socket, ZMQ_LAST_ENDPOINT, bound, &size) < 0) return -errno;
+    with_port(config->node_endpoint, strrchr(bound, ':') + 1, endpoint);
+    return 0;
+}
+
+/* Each address of a name would get another port. So one is bound here, and the others with its
+ * port by the keeper's sherd_address_follow(). */
 static int bind_to_any_port(const struct sherd_keeper_config *config, void **socket,
                             char endpoint[SHERD_ENDPOINT_BYTES_MAX])
 {
-    char numeric[SHERD_ENDPOINT_BYTES_MAX];
-    size_t size = SHERD_ENDPOINT_BYTES_MAX;
+    struct sherd_addresses found;
 
-    strlcpy(numeric, config->node_endpoint, sizeof(numeric));
-    if (sherd_lookup_is_name(config->node_endpoint)) {
-        struct addrinfo *list = NULL;
-        int rc = sherd_lookup_now(config->node_endpoint, &list);
+    if (!sherd_lookup_is_name(config->node_endpoint))
+        return bind_address_to_any_port(config, config->node_endpoint, socket, endpoint);
 
-        if (rc < 0) return rc;
-        sherd_lookup_spell(config->node_endpoint, list, numeric);
-        freeaddrinfo(list);
-    }
-    with_port(numeric, "*", endpoint);
-
-    int rc = bind_to(config, endpoint, socket);
-    if (rc == 0 && zmq_getsockopt(*socket, ZMQ_LAST_ENDPOINT, endpoint, &size) < 0) rc = -errno;
+    int rc = sherd_lookup_all(config->node_endpoint, &found);
+    for (unsigned i = 0; i < found.count && !*socket; i++)
+        rc = bind_address_to_any_port(config, found.list[i], socket, endpoint);
     return rc;
 }
 
