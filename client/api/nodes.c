@@ -3,6 +3,7 @@
 
 #include <bsd/string.h>
 #include <errno.h>
+#include <sherd/nodes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,7 +16,7 @@ enum { STRANGER_US = 100000 }; /* between two requests that reach a wrong keeper
 static bool is_change(const struct sherd_question *q)
 {
     return q->kind == SHERD_NAMESPACE || q->kind == SHERD_ACCEPT_LOSS ||
-           q->kind == SHERD_CONFIGURE || q->kind == SHERD_MIGRATE;
+           q->kind == SHERD_CONFIGURE || q->kind == SHERD_MIGRATE || q->kind == SHERD_NODE;
 }
 
 /* A keeper that fails has a successor, which is asked if the request does no harm twice. */
@@ -117,6 +118,10 @@ static int send_unsent(struct sherd_client *c, struct sherd_question *list, size
     for (struct sherd_question *q = list; q < list + count; q++) {
         int rc;
 
+        if (!q->is_sent && sherd_member_is_removed(c, q->node)) {
+            q->outcome = SHERD_NOT_FOUND;
+            q->is_sent = q->done = true;
+        }
         if (q->is_sent) continue;
         /* A keeper of another release stays connected, and fails each call at once. */
         rc = is_incompatible(sherd_client_engine(c), q) ? -ENOTCONN : send_one(c, q, end_us);

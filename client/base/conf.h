@@ -78,12 +78,14 @@ struct sherd_conf {
     char keeper_dir[SHERD_CONF_PATH_BYTES_MAX]; /* "": not set */
     struct sherd_conf_etcd etcd;
     char state_dir[SHERD_CONF_PATH_BYTES_MAX];
-    char store[16];               /* "memory" or "lmdb", however the file spells it */
-    bool is_store_unchosen;       /* the file sets neither `store` nor `state_dir` */
-    bool has_state_dir;           /* it sets `state_dir`, or the store is on disk */
-    bool saves_memory;            /* `save_memory`, and there is a state_dir to save it in */
-    bool is_store_lost;           /* not in the file: --store-lost of sherd-server */
-    bool is_keeper_lost;          /* likewise --keeper-lost */
+    char store[16];         /* "memory" or "lmdb", however the file spells it */
+    bool is_store_unchosen; /* the file sets neither `store` nor `state_dir` */
+    bool has_state_dir;     /* it sets `state_dir`, or the store is on disk */
+    bool saves_memory;      /* `save_memory`, and there is a state_dir to save it in */
+    bool is_store_lost;     /* not in the file: --store-lost of sherd-server */
+    bool is_keeper_lost;    /* likewise --keeper-lost */
+    bool has_joined; /* ... --join: the cluster has supplied nodes, self, code and partitions. A
+                        removed node has the weight 0 */
     bool accepts_old_store;       /* ... and --accept-old-store */
     uint32_t sync_ms;             /* lmdb: between two syncs; 0: one before each answer */
     uint64_t max_memory_bytes;    /* 0: the server's default */

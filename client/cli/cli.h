@@ -81,6 +81,11 @@ enum cli_option {
     CLI_ETCD,
     CLI_ETCD_URLS,
     CLI_NODE,
+    CLI_ZONE,
+    CLI_WEIGHT,
+    CLI_ENDPOINT,
+    CLI_ACTIVE,
+    CLI_NO_WAIT,
     CLI_ENGINE,
 };
 
@@ -114,6 +119,11 @@ struct cli_options {
     uint64_t node, nodes, base_port, zones, min_shards;
     uint64_t max_memory_bytes, recovery_rate_bytes, scrub_rate_bytes, max_value_bytes;
     uint64_t max_disk_bytes, quota_bytes;
+    const char *zone; /* NULL: not given */
+    uint64_t weight;
+    const char *endpoint; /* NULL: not given */
+    bool active;
+    bool no_wait;
     struct cli_attributes attributes;
     const char *role;                     /* NULL: not given */
     const char *namespaces[SHERD_NS_MAX]; /* of each --ns; `ns` is the last one */

@@ -36,6 +36,9 @@ extern const struct cli_command cli_user_add, cli_user_rotate, cli_user_revoke, 
 extern const struct cli_command cli_status, cli_top, cli_du, cli_recover;
 /* keeper.c */
 extern const struct cli_command cli_keeper_migrate;
+/* node.c */
+extern const struct cli_command cli_node_list, cli_node_add, cli_node_set;
+extern const struct cli_command cli_node_drain, cli_node_remove;
 /* config.c */
 extern const struct cli_command cli_config_list, cli_config_get, cli_config_set, cli_config_unset;
 /* completion.c */
