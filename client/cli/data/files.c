@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-static int add(const struct cli *cli, struct cli_files *files, const char *name, const char *sum)
+int cli_files_add(const struct cli *cli, struct cli_files *files, const char *name, const char *sum)
 {
     struct cli_file *item;
 
@@ -49,7 +49,7 @@ static void report_unread(const struct cli *cli, struct cli_files *files, const 
 static int add_entry(const struct cli *cli, struct cli_files *files, const FTSENT *entry)
 {
     switch (entry->fts_info) {
-    case FTS_F: return add(cli, files, entry->fts_path, "");
+    case FTS_F: return cli_files_add(cli, files, entry->fts_path, "");
     case FTS_SL:
     case FTS_SLNONE:
     case FTS_DEFAULT: files->skipped++; return 0;
@@ -83,7 +83,8 @@ static int add_word(const struct cli *cli, struct cli_files *files, char *word)
         report_unread(cli, files, word, errno);
         return 0;
     }
-    return S_ISDIR(status.st_mode) ? add_tree(cli, files, word) : add(cli, files, word, "");
+    return S_ISDIR(status.st_mode) ? add_tree(cli, files, word)
+                                   : cli_files_add(cli, files, word, "");
 }
 
 /* In place. False: sha256sum does not write names so. */
@@ -119,7 +120,7 @@ static int add_sum(const struct cli *cli, struct cli_files *files, char *line, s
         return cli_fail(cli, CLI_USAGE, "%s:%zu: not a line as sha256sum prints it",
                         cli->options.sums, number);
     line[DIGITS] = '\0';
-    return add(cli, files, line + DIGITS + 2, line);
+    return cli_files_add(cli, files, line + DIGITS + 2, line);
 }
 
 /* `text` is changed. */
@@ -127,7 +128,7 @@ static int add_name(const struct cli *cli, struct cli_files *files, char *text, 
                     size_t number)
 {
     if (text[0] == '\0') return 0;
-    return sums ? add_sum(cli, files, text, number) : add(cli, files, text, "");
+    return sums ? add_sum(cli, files, text, number) : cli_files_add(cli, files, text, "");
 }
 
 /* One name a line; or each with a zero byte behind it, as `find -print0` and `sha256sum -z` print

@@ -21,6 +21,10 @@ struct cli_files {
 /* The files of the words (folders with all regular files below them, in order of their names), of
  * --list, and of --sums. On success the caller's, for cli_files_fini. 0, or an exit code. */
 int cli_files_collect(const struct cli *cli, struct cli_files *out);
+
+/* Adds a copy of the name; `sum` may be "". 0, or an exit code. */
+int cli_files_add(const struct cli *cli, struct cli_files *files, const char *name,
+                  const char *sum);
 void cli_files_fini(struct cli_files *files);
 
 #endif

@@ -165,6 +165,7 @@ int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_by
         code = fail_too_big(cli, s, is_stdin ? "standard input" : path);
     if (st.outcome != SHERD_OK) result->outcome = st.outcome;
     if (code == 0) code = explain_failure(cli, &st, result->outcome);
+    result->size = st.done;
     result->key = key; /* the upload's own goes with it */
     sherd_put_end(st.upload);
     if (!is_stdin) fclose(st.file);
@@ -211,17 +212,61 @@ static int read_into(const struct cli *cli, struct sherd_download *download, str
     return code;
 }
 
+/* 0 with look->outcome set, or an exit code. *out is set only if that outcome is OK. */
+static int begin_download(const struct cli *cli, struct cli_session *s, struct sherd_op *look,
+                          struct sherd_download **out)
+{
+    sherd_value_fini(&look->result); /* the attributes that an earlier get has brought */
+
+    int rc = sherd_get_begin(s->client, look->key, look, out);
+
+    return rc < 0 ? cli_fail_errno(cli, rc) : 0;
+}
+
+int cli_fetch_into(const struct cli *cli, struct cli_session *s, int fd, const char *name,
+                   struct sherd_op *look)
+{
+    struct sherd_download *download = NULL;
+    int code = begin_download(cli, s, look, &download);
+
+    if (code != 0 || look->outcome != SHERD_OK) return code;
+    code = read_parts(cli, download, (struct cli_range){0, look->size}, name, fd, &look->outcome);
+    sherd_get_end(download);
+    return code;
+}
+
+int cli_fetch_each(const struct cli *cli, struct cli_session *s,
+                   bool (*each)(void *context, struct sherd_bytes part), void *context,
+                   struct sherd_op *look)
+{
+    struct sherd_download *download = NULL;
+    struct cli_bar bar;
+    uint64_t done = 0;
+    int rc = 0, code = begin_download(cli, s, look, &download);
+
+    if (code != 0 || look->outcome != SHERD_OK) return code;
+    cli_bar_init(&bar, cli, "fetching, MiB", 0);
+    for (bool goes_on = true; goes_on && done < look->size;) {
+        struct sherd_value part;
+
+        rc = sherd_get_take(download, &part, &look->outcome);
+        if (part.size == 0) break;
+        goes_on = each(context, (struct sherd_bytes){part.data, part.size});
+        show(&bar, done += part.size, look->size);
+        sherd_value_fini(&part);
+    }
+    cli_bar_clear(&bar);
+    sherd_get_end(download);
+    return rc < 0 ? cli_fail_errno(cli, rc) : 0;
+}
+
 int cli_fetch_file(const struct cli *cli, struct cli_session *s, struct cli_range range,
                    const char *path, struct sherd_op *look)
 {
     struct sherd_download *download = NULL;
-    struct sherd_bytes key = look->key;
-    int rc, code;
+    int code = begin_download(cli, s, look, &download);
 
-    sherd_value_fini(&look->result); /* the attributes that an earlier get has brought */
-    rc = sherd_get_begin(s->client, key, look, &download);
-    if (rc < 0) return cli_fail_errno(cli, rc);
-    if (look->outcome != SHERD_OK) return 0;
+    if (code != 0 || look->outcome != SHERD_OK) return code;
     if (range.first >= look->size)
         range.size = 0;
     else if (range.size > look->size - range.first)

@@ -12,8 +12,9 @@ struct cli_range {
 /* --range FIRST-LAST or FIRST-; all of it where that is not given. 0, or an exit code. */
 int cli_range(const struct cli *cli, struct cli_range *out);
 
-/* Stores what the file has, whatever its size; "-" is standard input. 0 with result->outcome set,
- * or an exit code. The session's deadline begins anew when the first 4 MiB have been read. */
+/* Stores what the file has, whatever its size; "-" is standard input. 0 with result->outcome and
+ * result->size set, or an exit code. The session's deadline begins anew when the first 4 MiB have
+ * been read. */
 int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_bytes key,
                    const char *path, struct sherd_op *result);
 
@@ -21,5 +22,14 @@ int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_by
  * look->outcome set, or an exit code. */
 int cli_fetch_file(const struct cli *cli, struct cli_session *s, struct cli_range range,
                    const char *path, struct sherd_op *look);
+
+/* The same for a whole value and an open file, which reports call `name`. */
+int cli_fetch_into(const struct cli *cli, struct cli_session *s, int fd, const char *name,
+                   struct sherd_op *look);
+
+/* The same, but hands each part of up to 4 MiB to `each`, which returns false to stop. */
+int cli_fetch_each(const struct cli *cli, struct cli_session *s,
+                   bool (*each)(void *context, struct sherd_bytes part), void *context,
+                   struct sherd_op *look);
 
 #endif

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-static void note(struct cli_pump *pump, int code)
+void cli_pump_count(struct cli_pump *pump, int code)
 {
     pump->finished++;
     if (code == 0) return;
@@ -86,13 +86,19 @@ static int start(struct cli_pump *pump, struct cli_pump_slot *slot)
     return 0;
 }
 
-/* Reading a pipe can take any time, and a write in flight would become UNCERTAIN meanwhile. */
-static bool must_wait_for_writes(const struct cli_pump *pump, const struct cli_file *file)
+static bool needs_stream(const struct cli_pump *pump, const struct cli_file *file)
 {
     struct stat status;
 
-    return pump->prepare != NULL && pump->busy > 0 && stat(file->name, &status) == 0 &&
-           !S_ISREG(status.st_mode);
+    return pump->stream != NULL && stat(file->name, &status) == 0 &&
+           (!S_ISREG(status.st_mode) || status.st_size > SHERD_VALUE_MAX);
+}
+
+static int stream(struct cli_pump *pump, struct cli_pump_slot *slot)
+{
+    int code = make_key(pump->cli, slot);
+
+    return code != 0 ? code : pump->stream(pump, slot);
 }
 
 static void fill(struct cli_pump *pump)
@@ -100,14 +106,19 @@ static void fill(struct cli_pump *pump)
     for (size_t i = 0; i < LEN(pump->slots); i++) {
         struct cli_pump_slot *slot = &pump->slots[i];
         while (!slot->is_busy && pump->next < pump->files->count) {
-            if (must_wait_for_writes(pump, &pump->files->items[pump->next])) return;
+            bool is_streamed = needs_stream(pump, &pump->files->items[pump->next]);
+
+            /* A stream can take any time, and a write in flight would become UNCERTAIN meanwhile.
+             */
+            if (is_streamed && pump->busy > 0) return;
             slot->pump = pump;
             slot->file = &pump->files->items[pump->next++];
-            int code = start(pump, slot);
-            if (code == 0) break;
+            int code = is_streamed ? stream(pump, slot) : start(pump, slot);
+            if (slot->is_busy) break;
             cli_bar_clear(&pump->bar);
-            note(pump, code);
+            cli_pump_count(pump, code);
             empty(slot);
+            if (is_streamed) return; /* so that the bar is drawn between two streams */
         }
     }
 }
@@ -117,31 +128,70 @@ static void drain(struct cli_pump *pump)
     for (size_t i = 0; i < LEN(pump->slots); i++) {
         struct cli_pump_slot *slot = &pump->slots[i];
         if (!slot->is_done) continue;
-        note(pump, with_file(pump->judge, slot));
+        if (slot->op.outcome != SHERD_OK) cli_bar_clear(&pump->bar);
+        cli_pump_count(pump, with_file(pump->judge, slot));
         empty(slot);
         pump->busy--;
     }
 }
 
+int cli_pump_open(struct cli_pump *pump)
+{
+    return cli_session_open(pump->cli, CLI_TIMEOUT_MS, &pump->session);
+}
+
+void cli_pump_close(struct cli_pump *pump)
+{
+    cli_session_close(&pump->session);
+    for (size_t i = 0; i < LEN(pump->slots); i++)
+        empty(&pump->slots[i]);
+}
+
 int cli_pump_run(struct cli_pump *pump)
 {
-    int code = cli_session_open(pump->cli, CLI_TIMEOUT_MS, &pump->session);
-    uint64_t began_ms = cli_now_ms();
+    uint64_t began_ms = cli_now_ms(), total = pump->finished + pump->files->count;
     int rc = 0;
 
-    if (code != 0) return code;
     cli_bar_init(&pump->bar, pump->cli, pump->label, 0);
     do {
         fill(pump);
         if (pump->busy > 0) rc = sherd_poll(pump->session.client, 100);
         drain(pump);
-        cli_bar_set(&pump->bar, pump->finished, pump->files->count + pump->files->failed,
-                    pump->bytes);
+        cli_bar_set(&pump->bar, pump->finished, total, pump->bytes);
     } while (rc >= 0 && (pump->busy > 0 || pump->next < pump->files->count));
     cli_bar_clear(&pump->bar);
     pump->took_ms = cli_now_ms() - began_ms;
-    cli_session_close(&pump->session);
-    for (size_t i = 0; i < LEN(pump->slots); i++)
-        empty(&pump->slots[i]);
     return rc < 0 ? cli_fail_errno(pump->cli, rc) : 0;
+}
+
+static int report_json(const struct cli_pump *pump, const char *what, uint64_t good,
+                       uint64_t skipped)
+{
+    char text[CLI_COUNT_TEXT + 16], failed[CLI_COUNT_TEXT];
+    const char *error = pump->failed > 0 ? text : NULL;
+
+    snprintf(text, sizeof(text), "%s failed", cli_show_count(failed, pump->failed, "file"));
+    cli_print_json(json_pack("{s:s, s:s*, s:I, s:I, s:I, s:I, s:f, s:i}", "outcome",
+                             pump->failed == 0 ? "OK" : "FAILED", "error", error, what,
+                             (json_int_t)good, "failed", (json_int_t)pump->failed, "skipped",
+                             (json_int_t)skipped, "bytes", (json_int_t)pump->bytes, "seconds",
+                             (double)pump->took_ms / 1000, "exit_code", pump->code));
+    return pump->code;
+}
+
+int cli_pump_report(const struct cli_pump *pump, const char *what)
+{
+    uint64_t good = pump->finished - pump->failed - pump->gone, skipped = pump->files->skipped;
+    double seconds = (double)(pump->took_ms > 0 ? pump->took_ms : 1) / 1000;
+    char files[CLI_COUNT_TEXT], bytes[CLI_COUNT_TEXT], size[CLI_SIZE_TEXT], rate[CLI_SIZE_TEXT];
+
+    if (pump->cli->options.json) return report_json(pump, what, good, skipped + pump->gone);
+    printf("%s: %s, %s (%s) in %.1f s: %s/s", what, cli_show_count(files, good, "file"),
+           cli_show_size(size, pump->bytes), cli_show_count(bytes, pump->bytes, "byte"), seconds,
+           cli_show_size(rate, (uint64_t)((double)pump->bytes / seconds)));
+    if (skipped > 0) printf("; skipped, as no regular files: %llu", (unsigned long long)skipped);
+    if (pump->gone > 0) printf("; deleted meanwhile: %llu", (unsigned long long)pump->gone);
+    if (pump->failed > 0) printf("; FAILED: %llu", (unsigned long long)pump->failed);
+    putchar('\n');
+    return pump->code;
 }

@@ -30,8 +30,14 @@ struct cli_pump {
     /* Judges a finished operation. 0, or an exit code: reported. Adds to `bytes`. */
     int (*judge)(struct cli_pump *pump, struct cli_pump_slot *slot);
 
+    /* If set, does all the work for a file that is too large for one operation, or is a pipe, while
+     * no operation is in flight. Returns as `judge`. */
+    int (*stream)(struct cli_pump *pump, struct cli_pump_slot *slot);
+    void *context; /* the caller's */
+
     /* Results. */
     uint64_t finished, failed, bytes;
+    uint64_t gone; /* finished without a failure, because the key was deleted meanwhile */
     uint64_t took_ms;
     int code; /* of the first failure, or 0 */
 
@@ -43,7 +49,17 @@ struct cli_pump {
     struct cli_pump_slot slots[CLI_PUMP_DEPTH];
 };
 
-/* Runs it to the end, over failures. 0, or an exit code when it cannot even begin. */
+/* Opens the session. 0, or an exit code: then there is nothing to close. */
+int cli_pump_open(struct cli_pump *pump);
+void cli_pump_close(struct cli_pump *pump);
+
+/* Counts a file as finished with this exit code. Callers use it for what is not in the list. */
+void cli_pump_count(struct cli_pump *pump, int code);
+
+/* Runs it to the end, over failures. 0, or an exit code when it cannot go on. */
 int cli_pump_run(struct cli_pump *pump);
+
+/* Prints the summary, in which `what` names the successes. Returns the exit code. */
+int cli_pump_report(const struct cli_pump *pump, const char *what);
 
 #endif

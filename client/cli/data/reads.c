@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <sherd/attributes.h>
+#include <sodium.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -198,6 +199,80 @@ static int show_one(const struct cli *cli, const struct cli_session *s, const st
     return code;
 }
 
+/* Prints bytes that come in parts as one text of base64. */
+struct encoder {
+    uint8_t bytes[3 << 10]; /* a multiple of three, so that only the end is padded */
+    size_t size;
+};
+
+static void flush_encoder(struct encoder *e)
+{
+    char text[sodium_base64_ENCODED_LEN(sizeof(e->bytes), sodium_base64_VARIANT_ORIGINAL)];
+
+    fputs(sodium_bin2base64(text, sizeof(text), e->bytes, e->size, sodium_base64_VARIANT_ORIGINAL),
+          stdout);
+    e->size = 0;
+}
+
+static bool encode(void *context, struct sherd_bytes part)
+{
+    struct encoder *e = context;
+
+    for (size_t at = 0, size = 0; at < part.size; at += size) {
+        size = sizeof(e->bytes) - e->size;
+        if (size > part.size - at) size = part.size - at;
+        memcpy(e->bytes + e->size, (const char *)part.data + at, size);
+        e->size += size;
+        if (e->size == sizeof(e->bytes)) flush_encoder(e);
+    }
+    return !ferror(stdout);
+}
+
+/* The value comes first and is always in base64, because the line is printed before it is known
+ * whether all of the value is UTF-8, and whether all of it can be read. */
+static int show_large_json(const struct cli *cli, struct cli_session *s, struct sherd_op *op)
+{
+    struct cli plain = *cli; /* whose reports put no second object into the line */
+    struct encoder encoder = {.size = 0};
+    char text[CLI_LINE_SIZE], line[CLI_LINE_SIZE];
+    json_t *tail = json_of(s, op, op->size);
+    uint64_t large = op->large;
+
+    plain.options.json = false;
+    fputs("{\"value_base64\":\"", stdout);
+
+    int code = cli_fetch_each(&plain, s, encode, &encoder, op);
+
+    flush_encoder(&encoder);
+    if (code != 0)
+        op->outcome = SHERD_NO_MEMORY;
+    else if (op->outcome == SHERD_OK && op->large != large)
+        op->outcome = SHERD_CONFLICT; /* `tail` describes the value before */
+    if (op->outcome != SHERD_OK) {
+        cli_complain(cli, cli_outcome_text(cli, op->key, op->outcome, text), line);
+        json_object_set_new(tail, "outcome", json_string(sherd_outcome_name(op->outcome)));
+        json_object_set_new(tail, "error", json_string(line));
+    }
+    code = sherd_outcome_exit_code(op->outcome);
+    json_object_set_new(tail, "exit_code", json_integer(code));
+    fputs("\",", stdout);
+    json_dumpf(tail, stdout, JSON_COMPACT | JSON_EMBED); /* without its braces */
+    puts("}");
+    json_decref(tail);
+    return code;
+}
+
+static int show_large(const struct cli *cli, struct cli_session *s, struct sherd_op *op)
+{
+    if (cli->options.json) return show_large_json(cli, s, op);
+    if (!cli_flush(cli)) return CLI_ENVIRONMENT;
+
+    int code = cli_fetch_into(cli, s, STDOUT_FILENO, "standard output", op);
+
+    putchar('\n');
+    return code != 0 || op->outcome == SHERD_OK ? code : cli_fail_key(cli, op->key, op->outcome);
+}
+
 /* That of the first that failed; but "no value" only if every empty line means just that. */
 static int worse(int so_far, int code)
 {
@@ -216,8 +291,9 @@ static int get_some(const struct cli *cli, struct cli_session *s, char **words, 
         };
     rc = sherd_run_all(s->client, ops, (size_t)count);
     for (int i = 0; i < count; i++) {
-        int code = rc == 0 ? show_one(cli, s, &ops[i]) : CLI_OK;
-        result = worse(result, code);
+        if (rc == 0)
+            result = worse(result, ops[i].large != 0 ? show_large(cli, s, &ops[i])
+                                                     : show_one(cli, s, &ops[i]));
         sherd_value_fini(&ops[i].result);
     }
     return rc == 0 ? result : cli_fail_errno(cli, rc);
@@ -453,7 +529,8 @@ const struct cli_command cli_mget = {
         "exit code 1. A key that cannot be read has an empty one too, and another exit code.\n"
         "Each is read as of now; only 'sherd txn' reads them as of one moment.\n"
         "Values are printed as they are: where they may have newlines, only --json tells them "
-        "apart.\n\n"
+        "apart.\n"
+        "Above 4 MiB, --json has value_base64, and a read that fails leaves what came so far.\n\n"
         "  sherd mget first second third\n"
         "  sherd mget first second --json | jq .value\n",
     .only_reads = true,

@@ -12,6 +12,7 @@ struct scan {
     struct cli_bar bar;
     uint64_t count, bytes;
     uint64_t left_out; /* keys whose values are lost */
+    int code;          /* not 0: -0 has left out a key */
     bool is_terminal;  /* stdout: keys are shown escaped, and need no bar */
 };
 
@@ -25,6 +26,22 @@ static void print_json(const struct scan *scan, struct sherd_bytes key, uint64_t
     json_decref(row);
 }
 
+/* A key with a NUL of its own would be read as two other keys. */
+static void print_with_nul(struct scan *scan, struct sherd_bytes key)
+{
+    char shown[CLI_SHOWN_SIZE];
+
+    if (memchr(key.data, '\0', key.size) != NULL) {
+        cli_bar_clear(&scan->bar);
+        scan->code = cli_fail(scan->cli, CLI_ENVIRONMENT,
+                              "%s: left out, because it has a NUL byte; --json prints it",
+                              cli_show(shown, key, SHERD_KEY_MAX));
+        return;
+    }
+    fwrite(key.data, 1, key.size, stdout);
+    putchar('\0');
+}
+
 static bool each(void *context, const struct sherd_scanned *found)
 {
     struct scan *scan = context;
@@ -35,6 +52,8 @@ static bool each(void *context, const struct sherd_scanned *found)
     }
     if (scan->cli->options.json)
         print_json(scan, found->key, found->size);
+    else if (scan->cli->options.null)
+        print_with_nul(scan, found->key);
     else
         cli_print_key_line(found->key, scan->is_terminal);
     if (ferror(stdout)) return cli_flush(scan->cli);
@@ -72,7 +91,7 @@ static int finish(const struct scan *scan, struct sherd_bytes prefix, enum sherd
     json_t *tail;
 
     if (outcome != SHERD_OK) cli_complain(scan->cli, explain(scan, prefix, ended, text), line);
-    if (!scan->cli->options.json) return code;
+    if (!scan->cli->options.json) return code != 0 ? code : scan->code;
     tail = json_pack("{s:I, s:I, s:I, s:s, s:i}", "count", (json_int_t)scan->count, "bytes",
                      (json_int_t)scan->bytes, "left_out", (json_int_t)scan->left_out, "outcome",
                      sherd_outcome_name(outcome), "exit_code", code);
@@ -95,6 +114,8 @@ static int run_scan(struct cli *cli)
     struct cli_session session;
     int code = 0, rc;
 
+    if (cli->options.null && cli->options.json)
+        return cli_fail(cli, CLI_USAGE, "give -0 or --json, not both");
     if (cli->count > 0 && cli->words[0][0] != '\0')
         code = cli_key(cli, cli->words[0], &range.prefix);
     if (code == 0 && cli->options.after && cli->options.after[0] != '\0')
@@ -116,14 +137,15 @@ const struct cli_command cli_scan = {
     .summary = "prints the keys that begin with PREFIX",
     .help = "One key a line, in an order that only says how to go on. Each is read as of now; the\n"
             "whole is no snapshot, but has every key that was there all the time. A key with a\n"
-            "newline is printed escaped, so that line is not the key: take it from --json.\n"
+            "newline is printed escaped, so that line is not the key: use -0 or --json.\n"
             "Keys whose values are LOST are left out: it then says how many (--json: .left_out),\n"
             "and the exit code is 7. --lost lists those keys instead of the others. Nobody knows\n"
             "the keys of a lost partition: then the exit code is 7 with --lost too.\n\n"
             "  sherd scan --lost\n"
+            "  sherd scan -0 user/ | xargs -0 sherd mget --\n"
             "  sherd scan user/ --limit 1000\n"
             "  sherd scan user/ --limit 1000 --after \"$last_of_these\"\n",
-    .options = CLI_TAKES(LIMIT) | CLI_TAKES(AFTER) | CLI_TAKES(LOST),
+    .options = CLI_TAKES(LIMIT) | CLI_TAKES(AFTER) | CLI_TAKES(LOST) | CLI_TAKES(NUL),
     .only_reads = true,
     .words_max = 1,
     .run = run_scan,

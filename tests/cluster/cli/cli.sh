@@ -294,7 +294,6 @@ expect 0 sherd import "$work/tree-link" --prefix l:; prints "stored: 9 files"
 expect 6 sherd import "$work/none" "$work/tree" --prefix p:; prints "stored: 9 files"; prints "FAILED: 1"; says "cannot read"
 import_dash() { (cd "$work" && echo real >./- && echo - | "$sherd" import --list - --prefix d:); }
 expect 0 import_dash;                         expect 0 sherd get d:-; prints real
-expect 2 sherd import "$work/value";          grep -q "limit of 4 MiB" "$err" || fail "import of a big file"
 expect 0 sherd scan p: --limit 2;             [ "$(wc -l <"$out")" -eq 2 ] || fail "scan --limit"
 (cd "$work/tree" && find sub -type f -exec sha256sum {} +) >"$work/sums"
 expect 0 sherd verify --sums "$work/sums" --prefix "p:$work/tree/"; prints "equal: 9 files"
