@@ -123,6 +123,7 @@ static const struct row {
     [CLI_MIN_SHARDS] = {"min-shards", NUMBER, FIELD(min_shards), 0, SHERD_SLOTS_MAX, "N",
                         "refuse a write that would have fewer shards; 0: the default"},
     [CLI_LOST] = {"lost", FLAG, FIELD(lost), 0, 0, "", "only the keys whose values are lost"},
+    [CLI_NUL] = {"null", FLAG, FIELD(null), 0, 0, "", "end each key with NUL, not a newline; also -0"},
     [CLI_ATTR] = {"attr", ATTRIBUTE, FIELD(attributes), 0, 0, "NAME=VALUE",
                   "store this attribute with the value; may be repeated"},
     [CLI_ROLE] = {"role", TEXT, FIELD(role), 0, 0, "ROLE", "reader, writer, gateway, admin or node"},
@@ -174,6 +175,7 @@ static const struct wording {
     {&cli_top, CLI_LIMIT, "N", "stop after N snapshots"},
     {&cli_del, CLI_PREFIX, "TEXT", "delete all keys that begin with TEXT"},
     {&cli_import, CLI_PREFIX, "TEXT", "put TEXT before each name"},
+    {&cli_export, CLI_PREFIX, "TEXT", "only keys that begin with TEXT, which is left out of the names"},
     {&cli_verify, CLI_PREFIX, "TEXT", "put TEXT before each name"},
     {&cli_user_add, CLI_NS, "NAME", "limit the user to this namespace; may be repeated"},
     {&cli_user_add, CLI_PREFIX, "TEXT", "allow only keys that begin with TEXT"},
@@ -343,10 +345,15 @@ static void note_namespace(struct cli_options *options, const char *name)
 static int take_next(struct cli *cli, int argc, char **argv, const struct option *longs)
 {
     int before = optind;
-    int answer =
-        is_negative_number(argv[optind]) ? -1 : getopt_long(argc, argv, "+:hn:", longs, NULL);
+    /* For every other command, -0 is a number. */
+    bool is_nul = strcmp(argv[optind], "-0") == 0 && cli->count > 0 &&
+                  strcmp(cli->words[0], cli_scan.name) == 0;
+    int answer = is_negative_number(argv[optind]) && !is_nul
+                     ? -1
+                     : getopt_long(argc, argv, "+:0hn:", longs, NULL);
 
     if (answer == SHORT_HELP) answer = FIRST_LONG + CLI_HELP;
+    if (answer == '0') answer = FIRST_LONG + CLI_NUL;
     if (answer == SHORT_NS) answer = FIRST_LONG + CLI_NS;
     if (answer >= FIRST_LONG) {
         const struct row *row = &rows[answer - FIRST_LONG];
