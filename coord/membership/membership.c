@@ -265,10 +265,20 @@ enum sherd_reason sherd_membership_configure(struct sherd_membership *m,
     return SHERD_REASON_NONE;
 }
 
+enum sherd_reason sherd_membership_pause(struct sherd_membership *m, bool is_paused)
+{
+    if (m->map->version == 0 || sherd_takeover_is_under_way(m) || m->has_pause)
+        return SHERD_REASON_SEALING;
+    m->has_pause = true;
+    m->pause = is_paused;
+    return SHERD_REASON_NONE;
+}
+
 static void begin_next(struct sherd_membership *m)
 {
     sherd_map_copy(m->next, m->map);
     m->next->version = m->map->version + 1;
+    if (m->has_pause) m->next->is_rebalance_paused = m->pause;
     change_settings(m);
     for (uint16_t i = 0; i < m->map->node_count; i++) {
         m->next->nodes[i].has_disk = has_disk(m, i);
@@ -357,7 +367,7 @@ static bool is_due(const struct sherd_succession_env *env)
     const struct sherd_membership *m = env->m;
     struct sherd_succession plan;
 
-    if (m->config.republish || m->change.action != 0 || m->has_setting) return true;
+    if (m->config.republish || m->change.action != 0 || m->has_setting || m->has_pause) return true;
     for (uint16_t i = 0; i < m->map->node_count; i++)
         if (has_new_life(m, i) || has_disk(m, i) != m->map->nodes[i].has_disk ||
             was_reconfigured(m, i))
@@ -442,6 +452,7 @@ void sherd_membership_commit(struct sherd_membership *m)
 {
     SHERD_ASSERT(m->next->version == m->map->version + 1);
     sherd_move_commit(m);
+    sherd_move_pace_note(&m->pace, m->map, m->next, m->now_ms);
     sherd_map_copy(m->map, m->next);
     note_holders(m);
     m->map_ms = m->now_ms;
@@ -449,7 +460,7 @@ void sherd_membership_commit(struct sherd_membership *m)
     m->config.republish = false;
     if (makes_or_drops(&m->change)) m->made_or_dropped = m->map->version;
     m->change.action = 0;
-    m->has_setting = false;
+    m->has_setting = m->has_pause = false;
     for (uint16_t i = 0; i < m->map->partition_count; i++)
         if (!m->map->partitions[i].lost) m->accepted[i / 8] &= (uint8_t) ~(1u << i % 8);
 }

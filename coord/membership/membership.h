@@ -20,6 +20,7 @@
 #include <sherd/base.h>
 
 #include "coord/balance/balance.h"
+#include "coord/balance/progress.h"
 #include "coord/map/map.h"
 #include "coord/membership/audit.h"
 #include "coord/membership/move_state.h"
@@ -197,6 +198,8 @@ struct sherd_membership {
     struct sherd_audit audits[SHERD_PARTITIONS];
     struct sherd_move_state moves;
     struct sherd_member members[SHERD_NODES_MAX];
+    bool has_pause, pause; /* the next map is to have `pause` as is_rebalance_paused */
+    struct sherd_move_pace pace;
     struct sherd_balance balance; /* valid if moves.is_planned */
 };
 
@@ -259,6 +262,9 @@ enum sherd_reason sherd_membership_change(struct sherd_membership *m,
  * NODES (more copies than nodes), SEALING: not now, try again. */
 enum sherd_reason sherd_membership_configure(struct sherd_membership *m,
                                              const struct sherd_setting_change *change);
+
+/* Pauses or resumes planned moves with the next map. NONE, or SEALING: not now, try again. */
+enum sherd_reason sherd_membership_pause(struct sherd_membership *m, bool is_paused);
 
 /* Whether a map later than `live` still waits for seals (for status). */
 bool sherd_membership_is_sealing(const struct sherd_membership *m);
