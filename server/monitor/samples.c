@@ -189,6 +189,7 @@ static void add_nodes(struct sherd_metrics *m, const json_t *nodes)
         const json_t *node = json_array_get(nodes, i);
         char id[WORD_BYTES];
 
+        if (strcmp(text_at(node, "state"), "removed") == 0) continue;
         snprintf(id, sizeof(id), "%u", (unsigned)number(at(node, "id")));
         sherd_metrics_add(m, SHERD_METRIC_KEEPER_NODE_UP,
                           SHERD_LABELS(id, text_at(node, "endpoint")),
