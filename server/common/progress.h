@@ -7,6 +7,7 @@
 
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "coord/base/limits.h"
@@ -50,6 +51,8 @@ struct sherd_progress {
     _Atomic uint64_t keeper_heard_ms;    /* monotonic; 0: never */
     _Atomic uint64_t keeper_changes;     /* how often the lease was taken anew */
     _Atomic uint64_t reached_ms[SHERD_NODES_MAX]; /* monotonic: when each was reachable last */
+    _Atomic bool has_map;
+    _Atomic bool counts[SHERD_NODES_MAX]; /* with a map: the node has started, and is not removed */
     _Atomic uint64_t stuck_ms; /* how long the process has run while the service did not turn */
     _Atomic uint32_t standing; /* enum sherd_standing */
     _Atomic uint32_t degraded, lost; /* partitions of the whole cluster */
@@ -59,6 +62,13 @@ struct sherd_progress {
 static inline bool sherd_progress_is_recent(uint64_t heard_ms, uint64_t now_ms)
 {
     return heard_ms != 0 && now_ms <= heard_ms + SHERD_UNREACHED_MS;
+}
+
+/* Until there is a map, the `configured` first nodes count. */
+static inline bool sherd_progress_counts_node(const struct sherd_progress *p, size_t configured,
+                                              size_t node)
+{
+    return p->has_map ? p->counts[node] : node < configured;
 }
 
 #endif
