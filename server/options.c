@@ -1,9 +1,12 @@
 #include "server/options.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/access/credential.h"
+#include "client/base/conf_values.h"
 #include "client/base/log.h"
 #include "client/daemon/environment.h"
 #include "client/daemon/help.h"
@@ -15,6 +18,12 @@ static const struct sherd_option table[] = {
     {"config", "FILE", .letter = 'c',
      .help = "the configuration (conf/sherd.conf shows every option)"},
     {"self", "N", .help = "which of its nodes this is, instead of `self` in the file"},
+    {"join", "SEEDS",
+     .help = "be the node at --endpoint in the cluster of these servers (HOST:PORT,...), and add "
+             "it if it is new. No file, list of nodes or --self is needed then"},
+    {"endpoint", "HOST:PORT", .help = "with --join: where this server listens, and others reach it"},
+    {"zone", "NAME", .help = "with --join: the zone of a new node (default: none)"},
+    {"weight", "N", .help = "with --join: a new node's share of the data, 1 (default) to 1000"},
     {"keeper-dir", "DIR", .help = "the folder of the keeper's lease and state, instead of `keeper_dir`"},
     {"credential", "FILE",
      .help = "this node's keys, instead of `credential`. Without keys a server listens only on "
@@ -41,7 +50,7 @@ static const struct sherd_option table[] = {
 /* clang-format on */
 
 static const char notes[] =
-    "With SHERD_NODES, a list of the endpoints of all nodes, no file is needed.\n"
+    "With --join, or with SHERD_NODES, a list of the endpoints of all nodes, no file is needed.\n"
     "SIGHUP reads the file again.\n"
     "\n"
     "A cluster by hand, six nodes of one file:\n"
@@ -49,7 +58,9 @@ static const char notes[] =
     "  for i in 1 2 3 4 5; do\n"
     "    sherd-server --config conf/local-6.conf --self $i --keeper-dir /tmp/keeper &\n"
     "  done\n"
-    "  sherd --conf conf/local-6.conf status\n";
+    "  sherd --conf conf/local-6.conf status\n"
+    "One more:\n"
+    "  sherd-server --join 127.0.0.1:7400 --endpoint 127.0.0.1:7410 --config conf/local-6.conf\n";
 
 /* An administrator's shell may export SHERD_CREDENTIAL for the command line. A user's credential
  * cannot be meant for a server, so it is passed over. Returns whether that happened. */
@@ -90,6 +101,70 @@ static void apply_flags(struct sherd_server_options *o)
             lost->origin);
 }
 
+/* Exits unless the option is missing or good. */
+static const char *checked(const struct sherd_arguments *arguments, const char *name,
+                           bool (*is_good)(const char *text), const char *must_be)
+{
+    const struct sherd_argument *given = sherd_arguments_find(arguments, name);
+
+    if (given && !is_good(given->value))
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "%s must be %s, not '%.140s'", given->origin, must_be,
+                          given->value);
+    return given ? given->value : NULL;
+}
+
+static bool is_one_endpoint(const char *text)
+{
+    return !strpbrk(text, ", \t\r\n") && sherd_join_are_seeds(text);
+}
+
+static bool is_weight(const char *text)
+{
+    uint64_t weight = 0;
+
+    return sherd_conf_parse_digits(&text, &weight) == 0 && *text == '\0' && weight >= 1 &&
+           weight <= SHERD_CONF_WEIGHT_MAX;
+}
+
+/* Until it has joined, the server is the only node of its configuration. */
+static void prepare_join(struct sherd_server_options *o)
+{
+    struct sherd_arguments *all = &o->arguments;
+    const char *endpoint = checked(all, "endpoint", is_one_endpoint, "HOST:PORT");
+    const char *zone = checked(all, "zone", sherd_conf_is_zone,
+                               "at most 31 letters, digits, '.', '_', '-' or '/'");
+    const char *weight = checked(all, "weight", is_weight, "a number from 1 to 1000");
+    char node[2 * SHERD_ENDPOINT_BYTES_MAX];
+
+    o->join = (struct sherd_join){
+        .seeds = checked(all, "join", sherd_join_are_seeds, "HOST:PORT, or a list with commas"),
+        .has_zone = zone != NULL,
+        .has_weight = weight != NULL};
+    if (!endpoint)
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "--join needs --endpoint HOST:PORT (SHERD_ENDPOINT), "
+                                            "at which the others reach this server");
+    if (sherd_arguments_find(all, "init"))
+        sherd_daemon_fail(SHERD_EXIT_USAGE,
+                          "--join is for a cluster that exists, --init for a new one");
+    snprintf(node, sizeof(node), "%s;zone=%s;weight=%lu", endpoint, zone ? zone : "",
+             weight ? strtoul(weight, NULL, 10) : 1);
+    sherd_arguments_add(all, "nodes", "--endpoint", node);
+    sherd_arguments_add(all, "self", NULL, "0");
+}
+
+/* Variables are let through, because all servers may share them. */
+static void refuse_without_join(const struct sherd_arguments *arguments)
+{
+    static const char *const names[] = {"endpoint", "zone", "weight"};
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        const struct sherd_argument *given = sherd_arguments_find(arguments, names[i]);
+
+        if (given && !given->is_variable)
+            sherd_daemon_fail(SHERD_EXIT_USAGE, "%s needs --join", given->origin);
+    }
+}
+
 static void load(struct sherd_server_options *o, const char *path,
                  const struct sherd_daemon *daemon)
 {
@@ -99,8 +174,8 @@ static void load(struct sherd_server_options *o, const char *path,
     if (credential && *credential == '\0')
         sherd_daemon_fail(SHERD_EXIT_USAGE, "--credential: the path is empty");
 
-    int rc = sherd_arguments_load(&o->arguments, (struct sherd_conf_source){.path = path}, &o->conf,
-                                  error, sizeof(error));
+    struct sherd_conf_source source = {.path = path, .is_partial = o->join.seeds != NULL};
+    int rc = sherd_arguments_load(&o->arguments, source, &o->conf, error, sizeof(error));
     sherd_environment_warn_of_typos(daemon);
     if (rc < 0)
         sherd_daemon_fail(rc == -ENOMEM ? SHERD_EXIT_ENVIRONMENT : SHERD_EXIT_USAGE, "%s", error);
@@ -123,7 +198,7 @@ void sherd_server_options_parse(struct sherd_server_options *o, const char *vers
         .name = "sherd-server",
         .version = version,
         .summary = "Runs one node of a sherd cluster.",
-        .usage = "--config FILE [OPTION...]",
+        .usage = "--config FILE [OPTION...]\n--join SEEDS --endpoint HOST:PORT [OPTION...]",
         .notes = notes,
         .options = table,
     };
@@ -133,6 +208,10 @@ void sherd_server_options_parse(struct sherd_server_options *o, const char *vers
     bool is_understood = sherd_options_parse(&daemon, argc, argv, &o->arguments);
     const char *path = sherd_arguments_value(&o->arguments, "config");
 
+    if (is_understood && sherd_arguments_find(&o->arguments, "join"))
+        prepare_join(o);
+    else if (is_understood)
+        refuse_without_join(&o->arguments);
     if (!is_understood || (!path && !sherd_arguments_find(&o->arguments, "nodes"))) {
         sherd_help_print(&daemon, stderr);
         sherd_environment_warn_of_typos(&daemon);

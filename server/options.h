@@ -3,10 +3,12 @@
 #define SHERD_SERVER_OPTIONS_H
 
 #include "client/daemon/options.h"
+#include "server/join.h"
 
 struct sherd_server_options {
     struct sherd_arguments arguments;
     struct sherd_conf conf; /* the caller's, for sherd_conf_fini */
+    struct sherd_join join;
     bool init, is_check_only;
 };
 

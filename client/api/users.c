@@ -1,6 +1,7 @@
 /* users.c - reads the users from the nodes, and changes them through the keeper. */
 #include <bsd/stdlib.h>
 #include <errno.h>
+#include <sherd/nodes.h>
 #include <sherd/users.h>
 #include <stdlib.h>
 #include <string.h>
@@ -345,8 +346,10 @@ int sherd_user_await(struct sherd_client *c, const struct sherd_user *user, uint
     sources[count].node = SHERD_KEEPER;
     for (size_t i = 0; i <= count; i++)
         sources[i].name = user->name;
-    for (size_t i = 0; i < count; i++)
-        is_behind[i] = true;
+    for (size_t i = 0; i < count; i++) {
+        is_behind[i] = !sherd_member_is_removed(c, (uint16_t)i);
+        behind -= !is_behind[i];
+    }
     while (rc == 0 && behind != 0 && sherd_clock_now_us() < end_us) {
         if (sherd_clock_now_us() >= ask_us) {
             ask_us = deadline_us(SHERD_POLL_MS);

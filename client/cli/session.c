@@ -150,7 +150,8 @@ static bool all_answer(struct cli_session *s)
         enum sherd_outcome outcome = SHERD_NO_QUORUM;
         char *text = NULL;
         int rc = sherd_node_stats(s->client, (uint16_t)i, &outcome, &text);
-        answers = rc == 0 && outcome == SHERD_OK;
+        answers =
+            rc == 0 && (outcome == SHERD_OK || outcome == SHERD_NOT_FOUND); /* or is removed */
         free(text);
     }
     return answers;

@@ -125,6 +125,8 @@ enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
 
     if (r->node >= m->map->node_count) return SHERD_NEWCOMER_WELCOME; /* and then not heard */
     node = &m->map->nodes[r->node];
+    if (node->state == SHERD_NODE_REMOVED && sherd_membership_knows_map(m, r))
+        return SHERD_NEWCOMER_ELSEWHERE;
     if (r->incarnation == node->incarnation || r->incarnation == m->members[r->node].incarnation)
         return SHERD_NEWCOMER_WELCOME;
     if (r->endpoint != sherd_newcomer_hash(node->endpoint)) return SHERD_NEWCOMER_ELSEWHERE;

@@ -39,19 +39,12 @@ static void begin(struct sherd_keeper_authority *a, struct sherd_membership_conf
     sherd_membership_recall_endpoints(&a->membership, next);
 }
 
-/* The stored map may have more nodes than the file, but a takeover must hear them all. */
 static bool fits(const struct sherd_conf *conf, const struct sherd_map *map)
 {
     char problem[SHERD_KEEPER_PROBLEM_SIZE];
 
-    if (sherd_stored_map_check_fit(conf, map, "a node", problem) < 0)
-        log_error("keeper: %s", problem);
-    else if (map->node_count > conf->node_count)
-        log_error("keeper: the map of a node has %u nodes, configured are %zu: nodes cannot be "
-                  "taken out yet",
-                  map->node_count, conf->node_count);
-    else
-        return true;
+    if (sherd_stored_map_check_fit(conf, map, "a node", problem) == 0) return true;
+    log_error("keeper: %s", problem);
     return false;
 }
 
@@ -59,7 +52,7 @@ static unsigned nodes_of(const struct sherd_keeper_authority *a, uint64_t cluste
 {
     unsigned count = 0;
 
-    for (size_t i = 0; i < a->conf->node_count; i++)
+    for (size_t i = 0; i < SHERD_NODES_MAX; i++)
         count += a->clusters[i] == cluster;
     return count;
 }
@@ -159,7 +152,7 @@ bool sherd_keeper_authority_apply_nodes(struct sherd_keeper_authority *a)
     struct sherd_membership_config config = {
         .init = m->config.init, .provisional = m->config.provisional, .republish = true};
 
-    if (!sherd_node_list_differs(m->map, a->conf)) return false;
+    if (!sherd_node_list_is_applicable(m->map, a->conf)) return false;
     if (!a->bytes) {
         begin_without(a, config.init);
         return true;

@@ -11,6 +11,7 @@
 #include "client/base/sparse.h"
 #include "client/net/frame.h"
 #include "server/common/address.h"
+#include "coord/membership/nodes.h"
 #include "server/keeper/audit.h"
 #include "server/keeper/listener.h"
 #include "server/keeper/serve.h"
@@ -92,7 +93,7 @@ static void note_majority(struct sherd_keeper *k)
 
     for (uint16_t i = 0; i < m->map->node_count; i++)
         heard += sherd_member_is_alive(&m->members[i], k->authority.now_ms);
-    if (2 * heard > m->map->node_count) k->heard_most_ms = k->authority.now_ms;
+    if (2 * heard > sherd_map_count_nodes(m->map)) k->heard_most_ms = k->authority.now_ms;
 }
 
 static void save_records(struct sherd_keeper *k)

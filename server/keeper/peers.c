@@ -48,6 +48,14 @@ void sherd_keeper_peers_remember(struct sherd_keeper_peers *p, const struct sher
     peer->lease_term = r->lease_term;
 }
 
+bool sherd_keeper_peers_is_candidate(const struct sherd_keeper_peers *p, uint16_t node)
+{
+    const struct sherd_keeper_authority *a = p->authority;
+
+    return p->of[node].lease_term == a->office->term &&
+           sherd_member_is_alive(&a->membership.members[node], a->now_ms);
+}
+
 /* Sends what the node lacks. `asks`: LIVE in any case; a node that knows it already reports at
  * once. */
 static void push(struct sherd_keeper_peers *p, uint16_t node, bool asks)
@@ -61,6 +69,7 @@ static void push(struct sherd_keeper_peers *p, uint16_t node, bool asks)
     bool lacks_any = lacks_map || peer->live < p->authority->live;
     int rc;
 
+    if (p->authority->membership.members[node].incarnation == 0) return; /* removed, or new */
     if (!peer->known || !p->authority->bytes || (!asks && !lacks_any)) return;
     /* It may yet turn out to be another cluster's, which an empty node would keep for good. */
     if (p->authority->membership.config.provisional && p->authority->now_ms < p->authority->hold_ms)

@@ -41,6 +41,9 @@ struct sherd_envelope sherd_keeper_peers_envelope(struct sherd_keeper_peers *p, 
 void sherd_keeper_peers_remember(struct sherd_keeper_peers *p, const struct sherd_report *r,
                                  struct sherd_router_message *in);
 
+/* Whether the node is alive and sees this keeper's lease, so that it could take it. */
+bool sherd_keeper_peers_is_candidate(const struct sherd_keeper_peers *p, uint16_t node);
+
 /* Tells one node, or all, what it lacks: the current map, or that this map is live. */
 void sherd_keeper_peers_push(struct sherd_keeper_peers *p, uint16_t node);
 void sherd_keeper_peers_push_all(struct sherd_keeper_peers *p);

@@ -20,7 +20,7 @@ static void explain_map(const struct sherd_keeper_refusals *f, const struct sher
                  "had; if that is gone for good, with --keeper-lost instead of --init");
     else if (f->authority->now_ms < f->authority->unfit_ms && m->config.provisional)
         snprintf(out, size,
-                 "is not heard: a node's map has another code, or other nodes or partitions, than "
+                 "is not heard: a node's map has another code, or other partitions, than "
                  "the configuration of the keeper's node, whose log says more");
     else if (r->cluster != map->cluster)
         snprintf(out, size,
@@ -52,14 +52,13 @@ static bool explain(struct sherd_keeper_refusals *f, const struct sherd_report *
 
     if (r->node >= map->node_count)
         snprintf(out, size,
-                 "is not in the keeper's file: restart the keeper's node with the new one");
+                 "is not in the cluster: add it with 'sherd node add', or start it with --join");
     else if (verdict == SHERD_NEWCOMER_ELSEWHERE)
-        snprintf(
-            out, size,
-            "is claimed by a server whose file does not say %s: stop that, or spell it so; if "
-            "the node has moved, restart the keeper's node with the new file (without lmdb that is "
-            "a second loss: see docs/operations.md first)",
-            map->nodes[r->node].endpoint);
+        snprintf(out, size,
+                 "is claimed by a server whose file does not say %s: stop that, or spell it so; if "
+                 "the node has moved, use 'sherd node set --endpoint' (without a disk that is "
+                 "a second loss: see docs/operations.md first)",
+                 map->nodes[r->node].endpoint);
     else if (verdict == SHERD_NEWCOMER_UNSEEN)
         snprintf(out, size,
                  "is claimed by a new server that the keeper's node does not find at %s: is the "

@@ -126,9 +126,7 @@ static bool judge_past(void *context, bool is_of_keeper, struct sherd_bytes byte
     return past->verdict != PAST_UNKNOWN;
 }
 
-/* Returns another node whose store is in state_dir, or -1. It is -1 as well if a running server
- * holds such a store, because the nodes then share the folder. */
-static int find_foreign_store(const struct sherd_conf *conf)
+int sherd_state_dir_find_idle_store(const struct sherd_conf *conf)
 {
     char path[SHERD_STORE_PATH_BYTES_MAX];
     int found = -1;
@@ -173,7 +171,7 @@ int sherd_state_dir_check(const struct sherd_conf *conf, const struct sherd_cred
     if (!is_missing(own)) return 0;
     while (!*stop) {
         bool is_there = access(conf->state_dir, F_OK) == 0;
-        int foreign = is_there ? find_foreign_store(conf) : -1;
+        int foreign = is_there ? sherd_state_dir_find_idle_store(conf) : -1;
 
         if (past.verdict == PAST_NO_STORE || (is_there && foreign < 0)) return 0;
         if ((!is_there && past.verdict == PAST_STORE) || sherd_clock_now_us() >= end_us)

@@ -18,6 +18,10 @@ enum { SHERD_STORE_PATH_BYTES_MAX = SHERD_CONF_PATH_BYTES_MAX + 32 };
 void sherd_state_dir_store_path(const struct sherd_conf *conf, int node,
                                 char out[SHERD_STORE_PATH_BYTES_MAX]);
 
+/* Returns a node whose store is in state_dir, or -1. It is -1 as well if a running server holds
+ * such a store, because the nodes then share the folder. */
+int sherd_state_dir_find_idle_store(const struct sherd_conf *conf);
+
 /* Before the store is opened. `init` is the option --init. It may wait five seconds for the keeper,
  * or for the servers with which this one shares the folder. That time does not run while
  * etcd is unreachable. -ECANCELED, which is not logged: *stop was set. */

@@ -1,5 +1,6 @@
 #include "server/recovery/heartbeat.h"
 
+#include <signal.h>
 #include <sys/param.h>
 
 #include "client/base/log.h"
@@ -79,6 +80,14 @@ static void watch_lease(struct sherd_heartbeat *h)
     h->lease_term = news.term;
 }
 
+/* The server stops as it does for its operator. */
+static void leave_cluster(void)
+{
+    log_warn("this node was removed from the cluster, so its server stops; its state_dir is "
+             "not needed any more");
+    (void)raise(SIGTERM);
+}
+
 static void on_reported(void *context, const struct sherd_answer *answer)
 {
     struct sherd_heartbeat *h = context;
@@ -89,6 +98,10 @@ static void on_reported(void *context, const struct sherd_answer *answer)
         return;
     }
     heard_keeper(h);
+    if (answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_MISSING) {
+        leave_cluster();
+        return;
+    }
     sherd_engine_doubt_keeper(h->engine, answer->kind == SHERD_NACK &&
                                              answer->reason == SHERD_REASON_STRANGER);
     if (answer->kind == SHERD_HEARD) note_serial(h, answer->body);

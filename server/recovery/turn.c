@@ -22,9 +22,11 @@ void sherd_turn_answer_sightings(const struct sherd_turn *t, const struct sherd_
                                  uint64_t own)
 {
     struct sherd_sightings *s = &t->signals->sightings;
+    const struct sherd_map *map = sherd_engine_map(t->engine);
+    int count = map ? map->node_count : (int)conf->node_count;
 
-    for (int node = 0; node < (int)conf->node_count; node++) {
-        const char *endpoint = conf->nodes[node].endpoint;
+    for (int node = 0; node < count; node++) {
+        const char *endpoint = map ? map->nodes[node].endpoint : conf->nodes[node].endpoint;
         uint64_t sought = atomic_exchange(&s->sought[node], 0);
 
         if (sought == 0) continue;

@@ -51,9 +51,11 @@ static void start_pull(struct sherd_engine *engine, struct sherd_user_pull *pull
 static void pull_from_next_node(struct sherd_user_exchange *exchange)
 {
     const struct sherd_conf *conf = exchange->conf;
+    const struct sherd_map *map = sherd_engine_map(exchange->engine);
+    size_t count = map ? map->node_count : conf->node_count;
 
-    for (size_t i = 0; i < conf->node_count && !exchange->from_node.is_under_way; i++) {
-        exchange->node = (uint16_t)((exchange->node + 1U) % conf->node_count);
+    for (size_t i = 0; i < count && !exchange->from_node.is_under_way; i++) {
+        exchange->node = (uint16_t)((exchange->node + 1U) % count);
         if (exchange->node != conf->self &&
             sherd_engine_is_reachable(exchange->engine, exchange->node))
             start_pull(exchange->engine, &exchange->from_node, exchange->node);

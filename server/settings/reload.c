@@ -41,17 +41,40 @@ static const char *path_of_file(void)
     return path ? path : "the environment";
 }
 
+static int copy_nodes(const struct sherd_conf *from, struct sherd_conf *to)
+{
+    struct sherd_conf_node *nodes = calloc(from->node_count, sizeof(*nodes));
+
+    if (!nodes) return -ENOMEM;
+    to->nodes = memcpy(nodes, from->nodes, from->node_count * sizeof(*nodes));
+    to->node_count = from->node_count;
+    return 0;
+}
+
+/* What the cluster has told a server that joined it is in no file. */
+static int keep_joined(const struct sherd_conf *started, struct sherd_conf *out)
+{
+    free(out->nodes);
+    out->nodes = NULL;
+    out->has_joined = true;
+    out->self = started->self;
+    return copy_nodes(started, out);
+}
+
 /* The flags of the command line are no part of the file. */
 static int read_file(struct sherd_conf *out)
 {
     const struct sherd_conf *started = reload.started;
-    struct sherd_conf_source source = {.path = sherd_arguments_value(reload.arguments, "config")};
+    struct sherd_conf_source source = {.path = sherd_arguments_value(reload.arguments, "config"),
+                                       .is_partial = started->has_joined};
     char error[ERROR_SIZE];
 
     *out = (struct sherd_conf){0};
 
     int rc = sherd_arguments_load_quietly(reload.arguments, source, out, error, sizeof(error));
     if (rc == 0) rc = sherd_conf_prepare_server(out, error, sizeof(error));
+    if (rc == 0 && started->has_joined && (rc = keep_joined(started, out)) < 0)
+        (void)snprintf(error, sizeof(error), "no memory left");
     if (rc == 0 && (strcmp(out->cluster, started->cluster) != 0 || out->self != started->self)) {
         (void)snprintf(error, sizeof(error), "%s: `cluster` or `self` is not what this server is",
                        path_of_file());
@@ -142,15 +165,12 @@ int sherd_reload_copy(struct sherd_conf *out)
     if (!reload.started) return -ENOENT;
     pthread_mutex_lock(&reload.lock);
 
-    const struct sherd_conf *conf = newest();
-    struct sherd_conf_node *nodes = calloc(conf->node_count, sizeof(*nodes));
+    struct sherd_conf copy = *newest();
+    int rc = copy_nodes(newest(), &copy);
 
-    if (nodes) {
-        *out = *conf;
-        out->nodes = memcpy(nodes, conf->nodes, conf->node_count * sizeof(*nodes));
-    }
+    if (rc == 0) *out = copy;
     pthread_mutex_unlock(&reload.lock);
-    return nodes ? 0 : -ENOMEM;
+    return rc;
 }
 
 int sherd_reload_read(struct sherd_conf *out)

@@ -1,6 +1,7 @@
 #include "client/cli/access/user_file.h"
 
 #include <errno.h>
+#include <sherd/nodes.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +38,8 @@ static char *seeds_of(const struct cli_session *session)
     struct sherd_node_info node;
 
     for (uint16_t i = 0; seeds != NULL && sherd_node_describe(session->client, i, &node); i++) {
-        if (i != 0) *end++ = ',';
+        if (sherd_member_is_removed(session->client, i)) continue;
+        if (end != seeds) *end++ = ',';
         end = stpcpy(end, node.endpoint);
     }
     return seeds;

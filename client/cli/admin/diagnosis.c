@@ -54,8 +54,13 @@ static void judge_unreachable(struct cli_health *h, const struct cli_session *s,
     const char *mapped = h->nodes[node].info.endpoint;
     const char *configured = node < s->conf.node_count ? s->conf.nodes[node].endpoint : mapped;
 
-    cli_problems_add(&h->problems, CLI_PROBLEM_UNREACHABLE, "node %zu (%s) does not answer", node,
-                     mapped);
+    if (h->nodes[node].is_new)
+        cli_problems_add(&h->problems, CLI_PROBLEM_NOT_STARTED,
+                         "node %zu (%s) does not answer, and has not started since it was added",
+                         node, mapped);
+    else
+        cli_problems_add(&h->problems, CLI_PROBLEM_UNREACHABLE, "node %zu (%s) does not answer",
+                         node, mapped);
     if (strcmp(mapped, configured) != 0)
         cli_problems_add(
             &h->problems, CLI_PROBLEM_MOVED,
@@ -381,7 +386,7 @@ void cli_diagnose(struct cli_health *h, const struct cli_session *s)
     judge_cluster(h, s);
     if (!h->has_ids) return;
     for (size_t i = 0; i < h->count; i++)
-        judge_node(h, s, i);
+        if (!h->nodes[i].is_removed) judge_node(h, s, i);
     judge_clocks(h);
     judge_undecided(h);
 }

@@ -88,7 +88,8 @@ static int print_json(const struct usage *usage)
     for (size_t i = 0; i < usage->count; i++)
         json_array_append_new(spaces, json_of_space(&usage->spaces[i]));
     for (size_t i = 0; i < usage->health.count; i++)
-        json_array_append_new(nodes, json_of_node(&usage->health.nodes[i], i));
+        if (!usage->health.nodes[i].is_removed)
+            json_array_append_new(nodes, json_of_node(&usage->health.nodes[i], i));
     return cli_print_json(json_pack("{s:o, s:o, s:o}", "namespaces", spaces, "total",
                                     json_of_figures(&usage->total), "nodes", nodes));
 }
@@ -153,7 +154,7 @@ static int print_text(const struct usage *usage)
              "'held' counts only the nodes that answer.");
     puts("\nnode  tier          used    capacity");
     for (size_t i = 0; i < usage->health.count; i++)
-        print_node(&usage->health.nodes[i], i);
+        if (!usage->health.nodes[i].is_removed) print_node(&usage->health.nodes[i], i);
     return CLI_OK;
 }
 
@@ -186,7 +187,7 @@ static int show_usage(const struct cli *cli, const struct cli_session *s, struct
     if (sherd_ns_rules(s->client, 0, &rules) && rules.engine == SHERD_NS_RAFT)
         return cli_report(cli, SHERD_UNSUPPORTED, NULL,
                           "a raft namespace is kept in etcd, and takes no space on the nodes");
-    if (usage->health.silent == usage->health.count)
+    if (usage->health.silent == usage->health.members)
         return cli_fail_outcome(cli, (struct sherd_bytes){"", 0}, SHERD_NO_QUORUM);
     usage->count = cli_space_sum(&usage->health, s, usage->spaces);
     select_spaces(cli, usage);

@@ -2,6 +2,7 @@
 
 #include <bsd/string.h>
 #include <errno.h>
+#include <sherd/nodes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -169,13 +170,13 @@ static void count_degraded(struct cli_health *h)
 {
     /* Whether each node has a slot of each partition: the codes of other namespaces are not known.
      */
-    bool is_on_all = h->info.node_count == h->info.k + h->info.m &&
+    bool is_on_all = h->has_info && h->members == (size_t)h->info.k + h->info.m &&
                      h->info.partitions == SHERD_DEFAULT_PARTITIONS;
 
     h->degraded = h->info.degraded;
     for (size_t i = 0; i < h->count; i++) {
         uint64_t slots = cli_stats_number(cli_keeper_node(h->keeper, i), NULL, "voter_of");
-        if (h->nodes[i].stats != NULL) continue;
+        if (h->nodes[i].stats != NULL || h->nodes[i].is_removed) continue;
         h->silent++;
         if (h->keeper == NULL && is_on_all) slots = h->info.partitions;
         if (slots > h->degraded) h->degraded = slots;
@@ -185,8 +186,17 @@ static void count_degraded(struct cli_health *h)
 
 static void describe_node(const struct cli_session *s, const struct cli_health *h, uint16_t node)
 {
-    struct sherd_node_info *info = &h->nodes[node].info;
+    struct cli_node *out = &h->nodes[node];
+    struct sherd_node_info *info = &out->info;
+    struct sherd_member_info member;
 
+    if (sherd_member_describe(s->client, node, &member)) {
+        out->is_removed = member.state == SHERD_MEMBER_REMOVED;
+        out->is_draining = member.state == SHERD_MEMBER_DRAINING;
+        out->is_new = !member.has_started;
+    }
+    if (out->is_removed) cli_node_fini(out);
+    if (out->is_draining && strcmp(out->state, "up") == 0) out->state = "draining";
     sherd_node_describe(s->client, node, info);
     if (!h->has_info && node < s->conf.node_count)
         strlcpy(info->zone, s->conf.nodes[node].zone, sizeof(info->zone));
@@ -211,6 +221,7 @@ static int ask_all(struct cli_session *s, struct cli_health *h)
     for (size_t i = 0; i < count; i++) {
         take_stats(h->has_ids ? (uint16_t)i : NO_ID, cli_stats_take(reports[i].json), &h->nodes[i]);
         describe_node(s, h, (uint16_t)i);
+        h->members += !h->nodes[i].is_removed;
     }
     h->keeper = cli_stats_take(reports[count].json);
     return 0;

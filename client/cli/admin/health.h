@@ -13,7 +13,10 @@ struct cli_node {
         info;          /* from the map; without one, from the configuration or the seeds */
     json_t *stats;     /* NULL: it does not answer */
     const char *state; /* "up", "down", "starting", "empty", "learning", "sealing", "full", ... */
-    bool is_another;   /* who answers at its endpoint; `stats` is then NULL */
+    bool is_removed;   /* only its id is left, and it counts nowhere */
+    bool is_new;       /* it was added, and has not started yet */
+    bool is_draining;
+    bool is_another; /* who answers at its endpoint; `stats` is then NULL */
     uint64_t voting, learning, sealing, unclean; /* partitions */
     uint64_t pending;   /* partitions of which it is to have shards, and is no learner yet */
     uint64_t kept;      /* lost partitions whose shards it still has: they alone are too few */
@@ -41,7 +44,8 @@ struct cli_node {
 
 struct cli_health {
     struct cli_node *nodes;
-    size_t count;
+    size_t count;   /* of `nodes`, which are in the order of their ids */
+    size_t members; /* of those, how many are not removed */
     struct sherd_cluster_info info;
     bool has_info;     /* else that has only the code, of the file */
     bool has_ids;      /* false if `nodes` are seeds, whose places say nothing of their ids */

@@ -64,15 +64,18 @@ static const struct {
         "servers' files."},
     [CLI_PROBLEM_NOT_ADDED] = {
         "this file lists nodes that the cluster does not have", HELP,
-        "To add them, follow 'Add a node' in docs/operations.md. Otherwise remove them from this "
-        "file."},
+        "Add each with 'sherd node add ENDPOINT', or remove them from this file."},
     [CLI_PROBLEM_UNREACHABLE] = {
         "not all nodes answer", FEWER_SHARDS | HELP,
         "Start each node that does not answer (in a local cluster: 'sherd cluster start'). If "
         "it is running, check its log and the network."},
+    [CLI_PROBLEM_NOT_STARTED] = {
+        "a node was added and has not started", HELP,
+        "Start its server with 'sherd-server --join SEEDS --endpoint ENDPOINT', or take it out "
+        "again with 'sherd node remove NODE'. It holds no data yet."},
     [CLI_PROBLEM_MOVED] = {
         "a node has another address in this file", HELP,
-        "If the node has moved, give the keeper's server the new file and send it SIGHUP; see "
+        "If the node has moved, run 'sherd node set NODE --endpoint ENDPOINT'; see "
         "'Move a node to another address' in docs/operations.md."},
     [CLI_PROBLEM_UNCONFIRMED] = {
         "a restarted node is not serving yet", FEWER_SHARDS | HELP,

@@ -266,6 +266,7 @@ json_t *cli_snapshot_take(json_t *history, const struct cli_health *h)
         struct period period = {0};
 
         if (i == json_array_size(history)) json_array_append_new(history, json_null());
+        if (h->nodes[i].is_removed) continue;
         if (h->nodes[i].stats != NULL)
             period = period_of(json_array_get(history, i), h->nodes[i].stats);
         add_node(&totals, &period);
@@ -273,7 +274,7 @@ json_t *cli_snapshot_take(json_t *history, const struct cli_health *h)
         if (h->nodes[i].stats != NULL) json_array_set(history, i, h->nodes[i].stats);
     }
     snapshot = json_pack("{s:I, s:I, s:o, s:o, s:o}", "time_ms", (json_int_t)h->asked_wall_ms,
-                         "nodes_answering", (json_int_t)(h->count - h->silent), "nodes", nodes,
+                         "nodes_answering", (json_int_t)(h->members - h->silent), "nodes", nodes,
                          "repairs", json_of_repairs(h, &totals), "hot_keys", json_of_hot_keys(h));
     set_operations(snapshot, &totals);
     return snapshot;

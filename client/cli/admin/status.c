@@ -20,13 +20,15 @@ static json_t *json_of_nodes(const struct cli_health *h)
 {
     json_t *list = json_array();
 
-    for (size_t i = 0; h->has_ids && i < h->count; i++)
+    for (size_t i = 0; h->has_ids && i < h->count; i++) {
+        if (h->nodes[i].is_removed) continue;
         json_array_append_new(
             list, json_pack("{s:i, s:o, s:o, s:s, s:I, s:I, s:O?}", "id", (int)i, "endpoint",
                             cli_json_text(h->nodes[i].info.endpoint), "zone",
                             cli_json_text(h->nodes[i].info.zone), "state", h->nodes[i].state,
                             "lost_forgotten", (json_int_t)h->nodes[i].forgotten, "lost_kept",
                             (json_int_t)h->nodes[i].kept, "stats", h->nodes[i].stats));
+    }
     return list;
 }
 
@@ -128,7 +130,7 @@ static void print_nodes(const struct cli_health *h)
         width = MAX(width, (int)strlen(h->nodes[i].info.endpoint));
     printf("\nnode %-*s state           keys     used of capacity map  heard\n", width, "endpoint");
     for (size_t i = 0; i < h->count; i++)
-        print_node(&h->nodes[i], i, width);
+        if (!h->nodes[i].is_removed) print_node(&h->nodes[i], i, width);
 }
 
 /* Prints the text behind a label. At a terminal, it is wrapped at spaces and indented. */

@@ -2,6 +2,8 @@
 
 #include <errno.h>
 
+#include "coord/membership/nodes.h"
+
 enum { CONNECT_AGAIN_US = 200000 };
 
 int sherd_connector_start(struct sherd_connector *c, const char *const *seeds, size_t count)
@@ -35,6 +37,18 @@ void sherd_connector_note_map(struct sherd_connector *c, bool is_first)
     c->has_new_map = true;
 }
 
+/* It may also be known as a seed, or its endpoint may be another node's by now. */
+static void disconnect_removed(struct sherd_connector *c, const struct sherd_node *node)
+{
+    struct sherd_peer *p = sherd_peers_of(c->peers, node->id);
+
+    if (p) sherd_peers_disconnect(c->peers, p);
+    p = sherd_peers_at(c->peers, node->endpoint);
+    if (p && p->node == SHERD_NO_PEER_NODE &&
+        sherd_map_node_at(c->current->map, node->endpoint) == SHERD_NO_NODE)
+        sherd_peers_disconnect(c->peers, p);
+}
+
 void sherd_connector_connect(struct sherd_connector *c)
 {
     const struct sherd_map *map = c->current->map;
@@ -43,6 +57,11 @@ void sherd_connector_connect(struct sherd_connector *c)
     c->error = 0;
     c->peers->are_clocks_stale = true; /* seeds become nodes */
     for (uint16_t i = 0; i < map->node_count; i++) {
+        if (i != c->self_node && !sherd_map_has_node(map, i)) {
+            disconnect_removed(c, &map->nodes[i]);
+            continue;
+        }
+
         const char *endpoint = i == c->self_node ? c->self_endpoint : map->nodes[i].endpoint;
         int rc = sherd_peers_connect(c->peers, endpoint, i);
 

@@ -1,6 +1,7 @@
 #include "client/engine/operations/env.h"
 
 #include "coord/base/assert.h"
+#include "coord/membership/nodes.h"
 
 enum { FAVOUR_US = 10000, SMALL_BYTES = 128 << 10 };
 
@@ -70,6 +71,7 @@ static bool are_all_well(const struct sherd_env_builder *b)
     if (!b->current->map || b->current->ref->has_earlier_lives) return false;
     for (uint16_t node = 0; node < b->current->map->node_count; node++) {
         const struct sherd_peer *peer = sherd_peers_of(b->peers, node);
+        if (!sherd_map_counts_node(b->current->map, node)) continue;
         if (!sherd_peer_is_reachable(peer, false) || peer->slow || peer->overdue ||
             peer->incarnation != b->current->map->nodes[node].incarnation)
             return false;

@@ -43,6 +43,8 @@ static enum sherd_outcome ask_nodes(struct sherd_client *client, uint16_t count,
 
     int rc = sherd_node_stats_all(client, reports, count);
     for (uint16_t i = 0; i < count; i++) {
+        if (reports[i].outcome == SHERD_NOT_FOUND) continue; /* it was removed */
+
         json_t *stats = reports[i].json ? json_loads(reports[i].json, 0, NULL) : NULL;
 
         rc |= json_array_append_new(
