@@ -162,6 +162,18 @@ static int serve(const struct sherd_conf *conf, const struct sherd_credential *c
     return rc < 0 ? SHERD_EXIT_ENVIRONMENT : 0;
 }
 
+/* Returns the exit code. */
+static int join_and_serve(struct sherd_server_options *o, const struct sherd_credential *credential)
+{
+    int rc = o->join.seeds ? sherd_join(&o->join, &o->conf, credential, &stop) : 0;
+
+    if (rc == 0) rc = sherd_reload_start(&o->arguments, &o->conf);
+    if (rc < 0) return rc == -ECANCELED ? 0 : SHERD_EXIT_ENVIRONMENT;
+    rc = serve(&o->conf, credential, o->init);
+    sherd_reload_stop();
+    return rc;
+}
+
 int main(int argc, char **argv)
 {
     static struct sherd_server_options options;
@@ -178,10 +190,7 @@ int main(int argc, char **argv)
     if (rc < 0) sherd_daemon_fail(SHERD_EXIT_USAGE, "%s", error);
     if (!options.is_check_only) {
         catch_signals();
-        rc = sherd_reload_start(&options.arguments, &options.conf) < 0
-                 ? SHERD_EXIT_ENVIRONMENT
-                 : serve(&options.conf, credential.is_node ? &credential : NULL, options.init);
-        sherd_reload_stop();
+        rc = join_and_serve(&options, credential.is_node ? &credential : NULL);
     }
     sherd_credential_fini(&credential);
     sherd_conf_fini(&options.conf);

@@ -44,7 +44,8 @@ static const struct cli_command *const commands[] = {
     &cli_explain,        &cli_ns_list,      &cli_ns_show,      &cli_ns_create,    &cli_ns_set,
     &cli_ns_drop,        &cli_txn_ls,       &cli_txn_resolve,  &cli_txn,          &cli_watch,
     &cli_user_add,       &cli_user_list,    &cli_user_rotate,  &cli_user_revoke,  &cli_user_token,
-    &cli_keeper_migrate, &cli_config_list,  &cli_config_get,   &cli_config_set,   &cli_config_unset,
+    &cli_keeper_migrate, &cli_node_list,    &cli_node_add,     &cli_node_set,     &cli_node_drain,
+    &cli_node_remove,    &cli_config_list,  &cli_config_get,   &cli_config_set,   &cli_config_unset,
     &cli_completion,     &help_command,     &version_command,
 };
 

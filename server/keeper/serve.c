@@ -10,8 +10,10 @@
 #include "coord/base/bytes.h"
 #include "coord/membership/map_codec.h"
 #include "coord/membership/newcomer.h"
+#include "coord/membership/nodes.h"
 #include "server/common/versions.h"
 #include "server/keeper/migration.h"
+#include "server/keeper/node_change.h"
 #include "server/keeper/stats.h"
 
 enum { TURN_MESSAGES_MAX = 256 };
@@ -128,6 +130,25 @@ static enum sherd_reason reason_to_refuse(const struct sherd_keeper_server *s,
                : SHERD_REASON_BAD;
 }
 
+static bool is_of_removed(const struct sherd_keeper_server *s, const struct sherd_report *r)
+{
+    const struct sherd_membership *m = &s->authority->membership;
+
+    return r->node < m->map->node_count && !sherd_map_has_node(m->map, r->node) &&
+           !m->config.provisional && sherd_membership_knows_map(m, r);
+}
+
+/* MISSING makes the server exit, so it waits until the removal is durable. */
+static enum sherd_reason reason_for_removed(const struct sherd_keeper_server *s,
+                                            const struct sherd_report *r)
+{
+    const struct sherd_membership *m = &s->authority->membership;
+
+    if (r->cluster == 0 && r->endpoint != sherd_newcomer_hash(m->map->nodes[r->node].endpoint))
+        return SHERD_REASON_STRANGER;
+    return m->config.republish ? SHERD_REASON_SEALING : SHERD_REASON_MISSING;
+}
+
 static void on_heartbeat(struct sherd_keeper_server *s, const struct sherd_request *r)
 {
     struct sherd_report report;
@@ -137,6 +158,10 @@ static void on_heartbeat(struct sherd_keeper_server *s, const struct sherd_reque
     if (sherd_report_decode(r->body, &report) < 0) {
         s->counters->bad_request++;
         refuse(s, r, SHERD_REASON_BAD);
+        return;
+    }
+    if (is_of_removed(s, &report)) {
+        refuse(s, r, reason_for_removed(s, &report));
         return;
     }
     /* An old copy, or a report that was overtaken: only its sender can tell, by the answer. */
@@ -277,6 +302,18 @@ static void on_configure(struct sherd_keeper_server *s, const struct sherd_reque
         refuse(s, r, reason);
 }
 
+static void on_node(struct sherd_keeper_server *s, const struct sherd_request *r)
+{
+    char why[SHERD_KEEPER_PROBLEM_SIZE];
+    struct sherd_answer a = {.kind = SHERD_RESULT,
+                             .map_version = s->authority->membership.map->version};
+
+    if (refuses_other_map(s, r)) return;
+    a.reason = (uint8_t)sherd_keeper_change_node(s->authority, s->peers, r->body, why);
+    a.body = (struct sherd_bytes){why, strlen(why)};
+    send(s, r, &a);
+}
+
 static void on_accept_loss(struct sherd_keeper_server *s, const struct sherd_request *r)
 {
     if (refuses_other_map(s, r)) return;
@@ -388,6 +425,7 @@ static void on_request(struct sherd_keeper_server *s, const struct sherd_request
     case SHERD_SET_USER: on_set_user(s, r, rights); return;
     case SHERD_NAMESPACE: on_namespace(s, r); return;
     case SHERD_CONFIGURE: on_configure(s, r); return;
+    case SHERD_NODE: on_node(s, r); return;
     case SHERD_HEARTBEAT: on_heartbeat(s, r); return;
     case SHERD_STARTING:
         sherd_membership_hear_starting(&s->authority->membership, r->since, r->id,

@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 #include "coord/map/placement.h"
+#include "coord/membership/nodes.h"
 #include "coord/membership/seal.h"
 #include "coord/membership/succession.h"
 #include "coord/membership/takeover.h"
@@ -48,13 +49,13 @@ static json_t *node_json(const struct sherd_keeper_authority *a,
         else
             learns++;
     }
-    return json_pack("{s:i,s:s,s:s,s:i,s:o,s:s,s:o,s:o,s:i,s:i,s:o,s:s*}", "id", id, "endpoint",
-                     node->endpoint, "zone", node->zone, "weight", node->weight, "incarnation",
-                     hex(node->incarnation), "state", state_of(a, member), "heard_ms_ago",
-                     member->heard_ms ? number(silent_ms) : json_null(), "map_version",
-                     number(member->map_version), "voter_of", votes, "learner_of", learns, "serial",
-                     number(serials->of[id].serial), "refused",
-                     sherd_keeper_refusals_reason(refusals, id));
+    return json_pack(
+        "{s:i,s:s,s:s,s:i,s:o,s:s,s:o,s:o,s:i,s:i,s:o,s:s*}", "id", id, "endpoint", node->endpoint,
+        "zone", node->zone, "weight", node->weight, "incarnation", hex(node->incarnation), "state",
+        sherd_map_has_node(map, id) ? state_of(a, member) : "removed", "heard_ms_ago",
+        member->heard_ms ? number(silent_ms) : json_null(), "map_version",
+        number(member->map_version), "voter_of", votes, "learner_of", learns, "serial",
+        number(serials->of[id].serial), "refused", sherd_keeper_refusals_reason(refusals, id));
 }
 
 static json_t *nodes_json(const struct sherd_keeper_authority *a,
@@ -143,8 +144,13 @@ static json_t *audits_json(const struct sherd_membership *m)
 
 static bool has_zones(const struct sherd_map *map)
 {
-    for (uint16_t i = 1; i < map->node_count; i++)
-        if (strcmp(map->nodes[i].zone, map->nodes[0].zone) != 0) return true;
+    const char *first = NULL;
+
+    for (uint16_t i = 0; i < map->node_count; i++) {
+        if (!sherd_map_has_node(map, i)) continue;
+        if (!first) first = map->nodes[i].zone;
+        if (strcmp(map->nodes[i].zone, first) != 0) return true;
+    }
     return false;
 }
 
@@ -179,7 +185,6 @@ static json_t *counters_json(const struct sherd_keeper_counters *counters,
     return out;
 }
 
-/* A candidate is a node that is alive and sees this keeper's lease, so that it could take it. */
 static void add_election(json_t *out, const struct sherd_keeper_server *s)
 {
     const struct sherd_keeper_authority *a = s->authority;
@@ -188,9 +193,7 @@ static void add_election(json_t *out, const struct sherd_keeper_server *s)
     bool can_fail_over = false;
 
     for (uint16_t i = 0; i < a->membership.map->node_count; i++) {
-        if (s->peers->of[i].lease_term != a->office->term ||
-            !sherd_member_is_alive(&a->membership.members[i], a->now_ms))
-            continue;
+        if (!sherd_keeper_peers_is_candidate(s->peers, i)) continue;
         json_array_append_new(candidates, json_integer(i));
         can_fail_over |= i != a->conf->self;
     }
