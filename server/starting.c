@@ -69,7 +69,7 @@ static void *run(void *context)
     uint64_t before_ns = 0;
 
     if (is_over_within(s, QUIET_MS)) return NULL;
-    log_info("the store is still being opened: the larger it is, the longer that takes");
+    log_info("still %s: the larger it is, the longer that takes", s->task);
     do {
         uint64_t now_ns = worked_ns(s);
         struct sherd_keeper_news news;
@@ -83,7 +83,7 @@ static void *run(void *context)
             memcpy(connected, endpoint, sizeof(connected));
         }
         if (socket && now_ns != before_ns) tell(s, socket);
-        if (now_ns != before_ns) sherd_notify_starting("opening the store");
+        if (now_ns != before_ns) sherd_notify_starting(s->task);
         before_ns = now_ns;
     } while (!is_over_within(s, TELL_MS));
     if (socket) zmq_close(socket);
@@ -92,12 +92,12 @@ static void *run(void *context)
 
 int sherd_starting_begin(struct sherd_starting *s, const struct sherd_conf *conf,
                          const struct sherd_keys *keys, struct sherd_keeper_post *post,
-                         void *zmq_context)
+                         void *zmq_context, const char *task)
 {
     int rc;
 
     *s = (struct sherd_starting){
-        .conf = conf, .keys = keys, .post = post, .zmq_context = zmq_context};
+        .conf = conf, .keys = keys, .post = post, .zmq_context = zmq_context, .task = task};
     arc4random_buf(&s->id, sizeof(s->id));
     s->over = eventfd(0, EFD_CLOEXEC);
     rc = s->over < 0 ? errno : pthread_getcpuclockid(pthread_self(), &s->work);

@@ -5,7 +5,8 @@
 #ifndef SHERD_CLIENT_DAEMON_NOTIFY_H
 #define SHERD_CLIENT_DAEMON_NOTIFY_H
 
-/* The daemon is not ready yet, but makes progress: its start must not time out within a minute. */
+/* The daemon is starting or stopping, and makes progress: that must not time out within a minute.
+ */
 void sherd_notify_starting(const char *status);
 
 /* The daemon listens on all its ports. `status` is the line that `systemctl status` shows. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/base/log.h"
+#include "server/node/image/image.h"
 #include "server/node/rollback.h"
 #include "server/node/state_dir.h"
 
@@ -130,6 +131,15 @@ static void find_lost_shards(struct sherd_local_node *node, uint16_t partition)
         cursor = key;
 }
 
+static int open_memory(struct sherd_local_node *node, const struct sherd_conf *conf,
+                       const struct sherd_credential *credential, uint64_t budget_bytes)
+{
+    if (!sherd_image_load(&node->metadata, conf, credential, budget_bytes)) return 0;
+    sherd_metadata_begin(&node->metadata, true);
+    sherd_metadata_publish(&node->metadata);
+    return sherd_metadata_sync(&node->metadata); /* which tells the generation */
+}
+
 int sherd_local_node_open(struct sherd_local_node *node, const struct sherd_conf *conf,
                           const struct sherd_credential *credential, uint64_t budget_bytes)
 {
@@ -140,7 +150,8 @@ int sherd_local_node_open(struct sherd_local_node *node, const struct sherd_conf
     rc = sherd_store_memory_open(budget_bytes,
                                  in_memory ? &node->stores.main : &node->stores.tiers.memory);
     if (rc < 0) log_error("store: %s", strerror(-rc));
-    if (rc < 0 || in_memory) return rc;
+    if (rc < 0) return rc;
+    if (in_memory) return open_memory(node, conf, credential, budget_bytes);
     sherd_metadata_expect_disk(&node->metadata, conf->accepts_old_store);
     rc = open_lmdb(node, conf);
     if (rc < 0) return rc;
@@ -148,7 +159,10 @@ int sherd_local_node_open(struct sherd_local_node *node, const struct sherd_conf
         sherd_state_dir_check_cluster(conf, credential, node->partitions.cluster) < 0)
         return -EXDEV;
     if (sherd_rollback_check(&node->metadata, conf->state_dir) < 0) return -EPERM;
+
+    bool has_image = sherd_image_load(&node->metadata, conf, credential, budget_bytes);
     sherd_metadata_begin(&node->metadata, rc == 0);
+    if (has_image) node->metadata.unsaved = true; /* without the image's id */
     for (uint16_t i = 0; i < node->partitions.count; i++) {
         if (node->stores.main->forgotten[i / 8] >> i % 8 & 1)
             sherd_records_forget(&node->records, i);

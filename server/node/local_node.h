@@ -26,7 +26,8 @@ void sherd_local_node_init(struct sherd_local_node *node, const struct sherd_con
                            uint64_t incarnation, struct sherd_signals *signals);
 
 /* Opens the stores that the configuration names, and reads back the node metadata. If there is
- * none, it saves the incarnation. 0, or negative errno, logged. */
+ * none, it saves the incarnation. It loads the memory image, if there is one. 0, or negative errno,
+ * logged. */
 int sherd_local_node_open(struct sherd_local_node *node, const struct sherd_conf *conf,
                           const struct sherd_credential *credential, uint64_t budget_bytes);
 

@@ -10,7 +10,6 @@
 #include "coord/base/sparse.h"
 #include "coord/membership/map_codec.h"
 #include "server/common/map_new.h"
-#include "server/node/node_state.h"
 
 enum {
     SEEN_EVERY_MS = 10000,  /* an idle node says so often that it has missed nothing */
@@ -46,10 +45,22 @@ static int take_map(struct sherd_metadata *m, struct sherd_bytes bytes,
     return rc;
 }
 
-/* As sherd_metadata_load; *state: the note, if 0 is returned. */
-static int restore(struct sherd_metadata *m, struct sherd_node_state *state)
+/* Where metadata is taken back from. All zero: the main store, beside the memory tier as it is. */
+struct source {
+    const struct sherd_bytes *notes; /* of an image, by enum sherd_store_note */
+    bool has_tier; /* the memory tier is the one that the metadata was saved with */
+};
+
+static struct sherd_bytes fetch(const struct sherd_metadata *m, struct source from,
+                                enum sherd_store_note note)
 {
-    struct sherd_bytes note = m->stores->main->ops->fetch(m->stores->main, SHERD_NOTE_NODE);
+    return from.notes ? from.notes[note] : m->stores->main->ops->fetch(m->stores->main, note);
+}
+
+/* As sherd_metadata_load; *state: the note, if 0 is returned. */
+static int restore(struct sherd_metadata *m, struct source from, struct sherd_node_state *state)
+{
+    struct sherd_bytes note = fetch(m, from, SHERD_NOTE_NODE);
     uint64_t live = m->partitions->live; /* what is live stays so, whatever is undone */
     uint8_t drop[SHERD_PARTITIONS / 8];
     int rc;
@@ -72,7 +83,7 @@ static int restore(struct sherd_metadata *m, struct sherd_node_state *state)
     m->partitions->count = state->count;
     m->unsaved = m->map_unsaved = false;
     m->queues->undecided_lost = true; /* the background scan finds them again */
-    note = m->stores->main->ops->fetch(m->stores->main, SHERD_NOTE_MAP);
+    note = fetch(m, from, SHERD_NOTE_MAP);
     if (note.size != 0) {
         if (sherd_map_is_of_newer_format(note)) return -EPROTONOSUPPORT;
         rc = take_map(m, note, drop); /* it was sealed by this very memory */
@@ -86,6 +97,7 @@ static int restore(struct sherd_metadata *m, struct sherd_node_state *state)
     for (uint16_t i = 0; i < state->count; i++)
         sherd_partition_restore_floor(&m->partitions->states[i], state->floors[i],
                                       &state->collections[i]);
+    if (from.has_tier && rc == 0) sherd_tiers_adopt(&m->stores->tiers, m->partitions);
     sherd_tiers_reconcile(&m->stores->tiers, m->partitions);
     if (m->new_incarnation != 0) m->partitions->incarnation = m->new_incarnation;
     for (uint16_t i = 0; i < state->node_count; i++)
@@ -112,13 +124,44 @@ void sherd_metadata_expect_disk(struct sherd_metadata *m, bool accepts_older)
     if (m->signals->takes_new_incarnation) m->new_incarnation = m->partitions->incarnation;
 }
 
-int sherd_metadata_load(struct sherd_metadata *m)
+static int load(struct sherd_metadata *m, struct source from)
 {
     struct sherd_node_state state;
-    int rc = restore(m, &state);
+    int rc = restore(m, from, &state);
 
-    if (rc == 0) tell_rebuilt(m, &state);
-    return rc;
+    if (rc != 0) return rc;
+    tell_rebuilt(m, &state);
+    m->awaited_image = state.image;
+    return 0;
+}
+
+int sherd_metadata_load(struct sherd_metadata *m) { return load(m, (struct source){0}); }
+
+int sherd_metadata_resume_tier(struct sherd_metadata *m)
+{
+    int rc = load(m, (struct source){.has_tier = true});
+
+    /* Only memory can be lacking. The map is gone then, and the node must not start without it. */
+    if (rc != 0) log_fatal(1, "the node metadata cannot be read again: %s", strerror(abs(rc)));
+    return 0;
+}
+
+int sherd_metadata_resume(struct sherd_metadata *m, struct sherd_bytes state,
+                          struct sherd_bytes map)
+{
+    const struct sherd_bytes notes[SHERD_NOTES] = {
+        [SHERD_NOTE_NODE] = state, [SHERD_NOTE_MAP] = map};
+    const struct sherd_partitions fresh = *m->partitions;
+    int rc = load(m, (struct source){.notes = notes});
+
+    if (rc < 0) {
+        sherd_metadata_discard(m, &fresh);
+        return rc;
+    }
+    /* From now on there may be copies of this memory, so it counts generations like a disk. */
+    m->is_resumed = m->serial.is_on_disk = true;
+    if (m->serial.own == 0) m->serial.own = 1;
+    return 0;
 }
 
 void sherd_metadata_discard(struct sherd_metadata *m, const struct sherd_partitions *fresh)
@@ -126,7 +169,7 @@ void sherd_metadata_discard(struct sherd_metadata *m, const struct sherd_partiti
     *m->partitions = *fresh;
     m->map_incarnation = fresh->incarnation;
     sherd_sparse_zero(m->partitions->states, SHERD_PARTITIONS * sizeof(m->partitions->states[0]));
-    m->seen_saved = 0;
+    m->seen_saved = m->awaited_image = 0;
     m->serial.own = m->serial.heard = 0;
 }
 
@@ -230,20 +273,18 @@ static void grow_serial(struct sherd_metadata *m)
     sherd_serial_grow(&m->serial, m->clock->now_ms);
 }
 
-static int save_node(struct sherd_metadata *m)
+static size_t encode(const struct sherd_metadata *m, uint64_t seen, uint8_t *out)
 {
-    uint8_t bytes[SHERD_NODE_STATE_BYTES_MAX];
     struct sherd_node_state state; /* not zeroed, as little of its arrays is used */
 
     state.node = m->partitions->node;
     state.count = m->partitions->count;
     state.incarnation = m->map_incarnation;
     state.live = m->partitions->live;
-    state.seen = seen_now(m);
+    state.seen = seen;
+    state.image = m->image;
     state.serial = m->serial.own;
     state.serial_heard = m->serial.heard;
-    /* Before they are read, lest one that ends meanwhile be missed. */
-    atomic_store(&m->signals->has_unsaved_rebuild, false);
     for (uint16_t i = 0; i < state.count; i++) {
         state.rebuilt[i] = sherd_signals_was_rebuilt(m->signals, i, m->partitions->states[i].epoch,
                                                      m->partitions->states[i].incarnation);
@@ -255,13 +296,27 @@ static int save_node(struct sherd_metadata *m)
     state.node_count = m->witness.node_count;
     for (uint16_t i = 0; i < state.node_count; i++)
         state.witnessed[i] = m->witness.of[i].serial;
+    return sherd_node_state_encode(&state, out);
+}
+
+size_t sherd_metadata_encode(const struct sherd_metadata *m,
+                             uint8_t out[SHERD_NODE_STATE_BYTES_MAX])
+{
+    return encode(m, seen_now(m), out);
+}
+
+static int save_node(struct sherd_metadata *m)
+{
+    uint8_t bytes[SHERD_NODE_STATE_BYTES_MAX];
+
+    /* Before they are read, lest one that ends meanwhile be missed. */
+    atomic_store(&m->signals->has_unsaved_rebuild, false);
     m->witness.is_unsaved = false;
     m->seen_ms = m->clock->now_ms;
-    m->seen_saved = state.seen;
-    m->live_saved = state.live;
-    return m->stores->main->ops->save(
-        m->stores->main, SHERD_NOTE_NODE,
-        (struct sherd_bytes){bytes, sherd_node_state_encode(&state, bytes)});
+    m->seen_saved = seen_now(m);
+    m->live_saved = m->partitions->live;
+    return m->stores->main->ops->save(m->stores->main, SHERD_NOTE_NODE,
+                                      (struct sherd_bytes){bytes, encode(m, m->seen_saved, bytes)});
 }
 
 /* It may say that nothing was missed, and now there is something to repair. */
@@ -307,6 +362,13 @@ int sherd_metadata_sync(struct sherd_metadata *m)
     return rc;
 }
 
+int sherd_metadata_await_image(struct sherd_metadata *m, uint64_t id)
+{
+    m->image = id;
+    m->unsaved = true;
+    return sherd_metadata_sync(m);
+}
+
 int sherd_metadata_refusal(const struct sherd_metadata *m)
 {
     int fault = m->stores->main->ops->fault(m->stores->main);
@@ -317,7 +379,7 @@ int sherd_metadata_refusal(const struct sherd_metadata *m)
 int sherd_metadata_restore(struct sherd_metadata *m)
 {
     struct sherd_node_state state;
-    int rc = restore(m, &state);
+    int rc = restore(m, (struct source){0}, &state);
 
     if (rc == 0)
         sherd_metadata_publish(m); /* memory partitions, which a restart would forget too */

@@ -10,6 +10,7 @@
 #include "coord/replica/partition.h"
 #include "server/common/signals.h"
 #include "server/node/local_clock.h"
+#include "server/node/node_state.h"
 #include "server/node/serial.h"
 #include "server/node/stores.h"
 #include "server/node/witness.h"
@@ -31,6 +32,9 @@ struct sherd_metadata {
     struct sherd_serial serial;
     struct sherd_witness witness;
     bool kept;                 /* the store remembers this node from before this process */
+    bool is_resumed;           /* ... and it is a memory store, loaded from an image */
+    uint64_t awaited_image;    /* id of the only image that may be loaded; 0: none */
+    uint64_t image;            /* ... at the next start */
     bool unsaved, map_unsaved; /* changed since the last save */
     uint64_t seen_ms;          /* when it was saved last ... */
     uint64_t seen_saved;       /* ... with this `seen` (node_state.h) */
@@ -49,6 +53,22 @@ int sherd_metadata_load(struct sherd_metadata *m);
 /* Discards what was loaded from a store that turned out to be damaged. `fresh` is the state of the
  * partitions before that: the node goes on empty, as another incarnation. */
 void sherd_metadata_discard(struct sherd_metadata *m, const struct sherd_partitions *fresh);
+
+/* Memory images (image/image.h). All return 0, or negative errno: nothing has changed. */
+
+/* The memory tier beside a disk has its records back, and keeps the slots that the store names. */
+int sherd_metadata_resume_tier(struct sherd_metadata *m);
+
+/* A server without a disk has its records back, and goes on as the node that saved these. */
+int sherd_metadata_resume(struct sherd_metadata *m, struct sherd_bytes state,
+                          struct sherd_bytes map);
+
+/* Saves the metadata on disk for the last time, with the id of the image that goes with it. */
+int sherd_metadata_await_image(struct sherd_metadata *m, uint64_t id);
+
+/* The node state for an image. Returns its size. */
+size_t sherd_metadata_encode(const struct sherd_metadata *m,
+                             uint8_t out[SHERD_NODE_STATE_BYTES_MAX]);
 
 /* The store was accepted. `is_kept`: it had metadata of this node. */
 void sherd_metadata_begin(struct sherd_metadata *m, bool is_kept);

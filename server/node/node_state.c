@@ -9,7 +9,7 @@
 enum {
     STATE_MAGIC = 0x736e6873, /* "shns" */
     STATE_FORMAT = 4,
-    FORMAT_OLDEST = 3, /* it has no `retained`, `witnessed` or `collections` */
+    FORMAT_OLDEST = 3, /* it has no `retained`, `witnessed`, `collections` or `image` */
     HASH_BYTES = 8,
 };
 
@@ -67,6 +67,7 @@ size_t sherd_node_state_encode(const struct sherd_node_state *state,
         at = sherd_bytes_put_u64(at, state->witnessed[i]);
     for (uint16_t i = 0; i < state->count; i++)
         at = put_collection(at, &state->collections[i]);
+    at = sherd_bytes_put_u64(at, state->image);
     at = sherd_bytes_put_u64(at, sherd_map_hash((struct sherd_bytes){out, (size_t)(at - out)}));
     SHERD_ASSERT((size_t)(at - out) <= SHERD_NODE_STATE_BYTES_MAX);
     return (size_t)(at - out);
@@ -100,6 +101,7 @@ static int take_fields(struct sherd_bytes_reader *in, uint32_t format, struct sh
         out->witnessed[i] = sherd_bytes_take_u64(in);
     for (uint16_t i = 0; i < out->count && !in->broken; i++)
         out->collections[i] = take_collection(in, format, out->floors[i]);
+    out->image = format > FORMAT_OLDEST ? sherd_bytes_take_u64(in) : 0;
     return in->broken || sherd_bytes_left(in) != HASH_BYTES ? -EBADMSG : 0;
 }
 

@@ -54,6 +54,11 @@ int sherd_rollback_check(struct sherd_metadata *m, const char *state_dir)
     }
     hear_serials(m);
     if (!sherd_serial_is_refused(serial)) return 0;
+    if (m->is_resumed) {
+        log_warn("the memory image in %s was an old copy: this node begins empty and is rebuilt",
+                 state_dir);
+        return -EREMCHG;
+    }
     if (!is_written_down) {
         m->unsaved = true;
         sherd_metadata_sync(m); /* if that fails, it has to be said again at the next start */

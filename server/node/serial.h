@@ -19,7 +19,7 @@ struct sherd_serial {
     uint64_t opened;     /* `own` when this process opened the store; 0: it began empty */
     uint64_t heard;      /* the highest that the keeper or a node has named */
     uint64_t next_ms;    /* monotonic: it is not due before */
-    bool is_on_disk;     /* else there are no copies, and it stays 0 */
+    bool is_on_disk;     /* or was, as an image; else there are no copies, and it stays 0 */
     bool is_unconfirmed; /* it is from before this process, and may be an old copy */
     bool has_changes;    /* records may have changed since it grew */
     bool accepts_older;  /* the operator wants this store, even if it is an old copy */

@@ -30,6 +30,15 @@ static inline struct sherd_store *sherd_stores_memory(const struct sherd_stores 
     return stores->main->ops->limit ? stores->main : NULL;
 }
 
+/* What records may take of `max_memory`: half at least. The rest is what a server takes beside
+ * them once it evicts and repairs. */
+static inline uint64_t sherd_stores_capacity(uint64_t max_memory)
+{
+    enum { OTHER_BYTES = 28 << 20 };
+
+    return max_memory - (max_memory / 2 < OTHER_BYTES ? max_memory / 2 : OTHER_BYTES);
+}
+
 /* As has_undecided() of store.h, over both tiers. */
 static inline bool sherd_stores_has_undecided(const struct sherd_stores *stores, uint64_t clock)
 {

@@ -18,7 +18,7 @@ void sherd_tiers_adopt(struct sherd_tiers *t, const struct sherd_partitions *all
 {
     for (uint16_t p = 0; p < all->count; p++) {
         if (!t->is_in_memory[p]) continue;
-        t->partitions[p].incarnation = all->states[p].incarnation;
+        t->partitions[p].incarnation = sherd_partition_state_stored(&all->states[p]);
         t->partitions[p].retained = all->states[p].retained;
     }
 }
@@ -35,11 +35,12 @@ void sherd_tiers_reconcile(struct sherd_tiers *t, struct sherd_partitions *all)
 {
     for (uint16_t p = 0; p < all->count; p++) {
         struct sherd_partition_state *state = &all->states[p];
+        uint32_t stored = sherd_partition_state_stored(state);
 
         if (!t->is_in_memory[p]) continue;
         sherd_partition_restore_floor(state, t->partitions[p].floor, &t->partitions[p].collection);
-        if (state->incarnation == t->partitions[p].incarnation &&
-            (state->incarnation != 0 || state->retained == t->partitions[p].retained))
+        if (stored == t->partitions[p].incarnation &&
+            (stored != 0 || state->retained == t->partitions[p].retained))
             continue;
         sherd_partitions_forget(all, p);
         state->retained = 0; /* also where it holds no slot */

@@ -1,10 +1,11 @@
 /* tiers.h - the memory tier of a server that has a disk.
  *
  * Such a server keeps the partitions of namespaces with the tier `memory` in a second store. That
- * store takes no part in the disk's transactions: a restart empties it, and a failed sync does not
- * undo its changes. So this module records which slot incarnation the content of each partition
- * belongs to. Whenever the service takes its map back from the disk, a partition for which that map
- * names another incarnation has lost its state, and must not vote.
+ * store takes no part in the disk's transactions: a restart empties it unless it has an image
+ * (image/image.h), and a failed sync does not undo its changes. So this module records which slot
+ * incarnation the content of each partition belongs to. Whenever the service takes its map back
+ * from the disk, a partition for which that map names another incarnation has lost its state, and
+ * must not vote.
  *
  * A server without a disk has no second store. Its struct is all zero, and holds no partition. */
 #ifndef SHERD_SERVER_NODE_TIERS_H

@@ -23,6 +23,7 @@ static const struct {
     FIELD("keeper_dir", keeper_dir),
     FIELD("state_dir", state_dir),
     FIELD("store", store),
+    FIELD("save_memory", saves_memory),
     FIELD("sync", sync_ms),
     FIELD("vacate_after_ms", vacate_after_ms),
 };

@@ -12,10 +12,9 @@
 #include "client/base/clock.h"
 
 enum {
-    OTHER_BYTES_MIN = 28 << 20, /* what a server takes beside records once it evicts and repairs */
-    OTHER_SHARDS = 8,           /* ... and so many large ones, on their way in or being repaired */
-    SHARDS_SHARE = 4,           /* of the room for records, at most, for those */
-    DEFAULT_SHARE = 4,          /* three quarters of what there is */
+    OTHER_SHARDS = 8,  /* so many large shards may be on their way in or being repaired */
+    SHARDS_SHARE = 4,  /* of the room for records, at most, for those */
+    DEFAULT_SHARE = 4, /* three quarters of what there is */
     STACKS_AND_CODE_BYTES = 64 << 20,        /* addresses that these take, and hardly use */
     TIGHT_BYTES = 4 * SHERD_VALUE_BYTES_MAX, /* what one more repair may take */
     /* Six times SHERD_PACE_BYTES: a stuck job counts for a sixth of its 3 s. A sweep may have
@@ -184,7 +183,7 @@ static uint64_t trim_and_measure(struct sherd_budget *b, const struct sherd_stor
 static void limit_store(struct sherd_budget *b, struct sherd_store *memory, uint64_t resident)
 {
     uint64_t other = trim_and_measure(b, memory, resident), half = b->bytes / 2;
-    uint64_t most = b->bytes - MIN(OTHER_BYTES_MIN, half);
+    uint64_t most = sherd_stores_capacity(b->bytes);
     uint64_t left = MIN(b->bytes - MIN(other, half), most);
 
     left -= MIN((uint64_t)OTHER_SHARDS * b->lately.shard, left / SHARDS_SHARE);

@@ -1,0 +1,1 @@
+sherd_add_test(unit image_format LINKS sherd_server_core)
