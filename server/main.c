@@ -60,7 +60,7 @@ static int open_service(const struct sherd_conf *conf, struct sherd_access *acce
     struct sherd_starting starting;
     uint64_t incarnation;
     int rc = sherd_starting_begin(&starting, conf, sherd_access_keys(access), &signals->keeper,
-                                  zmq_context);
+                                  zmq_context, "opening the store");
 
     if (rc < 0) return rc;
     arc4random_buf(&incarnation, sizeof(incarnation));
@@ -68,6 +68,22 @@ static int open_service(const struct sherd_conf *conf, struct sherd_access *acce
     rc = sherd_service_open(conf, access, zmq_context, incarnation, progress, signals, out);
     sherd_starting_end(&starting);
     return rc;
+}
+
+/* The candidate only watches meanwhile, to find the keeper that is to wait for this node. */
+static void save_image(const struct sherd_conf *conf, struct sherd_access *access,
+                       void *zmq_context, struct sherd_progress *progress,
+                       struct sherd_signals *signals, struct sherd_service *service)
+{
+    struct sherd_starting starting;
+    int rc = sherd_candidate_start(candidate, zmq_context, progress, signals);
+
+    if (rc == 0)
+        rc = sherd_starting_begin(&starting, conf, sherd_access_keys(access), &signals->keeper,
+                                  zmq_context, "saving the memory");
+    sherd_service_save_image(service);
+    if (rc == 0) sherd_starting_end(&starting);
+    sherd_candidate_stop(candidate);
 }
 
 static void announce(const struct sherd_conf *conf)
@@ -108,6 +124,8 @@ static int run_threads(const struct sherd_conf *conf, struct sherd_access *acces
     }
     sherd_candidate_stop(candidate);
     sherd_background_stop(background);
+    if (rc == 0 && sherd_service_has_image(service))
+        save_image(conf, access, zmq_context, &progress, &signals, service);
     sherd_service_close(service);
     return rc;
 }

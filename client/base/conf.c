@@ -50,11 +50,11 @@ static struct load *current; /* under lock */
 #define ENDPOINT "tcp://host:port, in quotes, with a port from 1 to 65535 and no leading zeros"
 #define ADDRESS  "an IP address without a port, such as 127.0.0.1, 0.0.0.0 or ::"
 
-/* Formatted by hand: clang-format would align the columns beyond 100. */
 static bool is_true(const char *text) { return cfg_parse_boolean(text) == 1; }
 
 static bool is_boolean(const char *text) { return cfg_parse_boolean(text) >= 0; }
 
+/* Formatted by hand: clang-format would align the columns beyond 100. */
 /* clang-format off */
 static const struct rule {
     const char *path;

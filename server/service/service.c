@@ -12,9 +12,11 @@
 #include "client/base/log.h"
 #include "client/base/sparse.h"
 #include "coord/base/bytes.h"
+#include "server/cache/refill.h"
 #include "server/common/address.h"
 #include "server/common/unread.h"
 #include "server/common/versions.h"
+#include "server/node/image/image.h"
 #include "server/node/local_node.h"
 #include "server/node/rollback.h"
 #include "server/service/credit.h"
@@ -299,6 +301,7 @@ static int open_node(struct sherd_service *s)
     rc = sherd_local_node_open(&s->node, s->conf, s->access->credential, s->budget.bytes);
     if (rc < 0) return rc;
     sherd_caches_fit(&s->caches);
+    sherd_caches_refill(&s->caches);
     sherd_tuning_begin(&s->tuning, s->conf);
     sherd_tuning_follow(&s->tuning); /* the map that the store has kept */
     fit_credit(s);
@@ -347,6 +350,19 @@ void sherd_service_life(const struct sherd_service *s, struct sherd_service_life
         .map = {s->node.metadata.map, s->node.metadata.map_size},
         .spare_bytes = s->budget.spare,
     };
+}
+
+bool sherd_service_has_image(const struct sherd_service *s)
+{
+    return sherd_image_is_wanted(&s->node.metadata, s->conf);
+}
+
+void sherd_service_save_image(struct sherd_service *s)
+{
+    sherd_raft_requests_fini(&s->raft); /* it sends its last answers */
+    zmq_close(s->tcp.router);
+    s->tcp.router = NULL;
+    sherd_image_save(&s->node.metadata, s->conf);
 }
 
 void sherd_service_close(struct sherd_service *s)

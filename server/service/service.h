@@ -51,6 +51,13 @@ void sherd_service_life(const struct sherd_service *s, struct sherd_service_life
  * incarnation
  * (`takes_new_incarnation` in signals.h). */
 int sherd_service_run(struct sherd_service *s, const atomic_bool *stop);
+
+/* Whether there is a memory image to save (server/node/image/image.h). */
+bool sherd_service_has_image(const struct sherd_service *s);
+
+/* Closes the TCP socket, so that clients turn to other nodes, and saves that image. After an
+ * orderly end of sherd_service_run() and of the background thread; only closing may follow. */
+void sherd_service_save_image(struct sherd_service *s);
 void sherd_service_close(struct sherd_service *s);
 
 #endif
