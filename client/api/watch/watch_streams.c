@@ -7,6 +7,7 @@
 #include "client/base/clock.h"
 #include "client/engine/maps.h"
 #include "coord/base/bytes.h"
+#include "coord/membership/nodes.h"
 #include "coord/operation/watch_origin.h"
 #include "coord/wire/wire.h"
 
@@ -239,7 +240,9 @@ enum sherd_outcome sherd_watch_streams_refusal(const struct sherd_watch_streams 
         outcome = refusal;
         count++;
     }
-    return 2 * count > node_count ? outcome : sherd_engine_refusal(engine);
+    return 2 * count > sherd_map_count_nodes(sherd_engine_map(engine))
+               ? outcome
+               : sherd_engine_refusal(engine);
 }
 
 bool sherd_watch_streams_are_rolled_back(const struct sherd_watch_streams *streams)
@@ -249,7 +252,7 @@ bool sherd_watch_streams_are_rolled_back(const struct sherd_watch_streams *strea
 
     for (uint16_t node = 0; node < node_count; node++)
         count += streams->of[node] && streams->of[node]->is_rolled_back;
-    return 2 * count > node_count;
+    return 2 * count > sherd_map_count_nodes(sherd_engine_map(streams->scope->engine));
 }
 
 uint32_t sherd_watch_streams_begun_by(const struct sherd_watch_streams *streams,
