@@ -1,7 +1,6 @@
 #include "coord/membership/move.h"
 
 #include <string.h>
-#include <sys/param.h>
 
 #include "coord/base/assert.h"
 #include "coord/map/placement.h"
@@ -17,6 +16,8 @@ enum {
 };
 
 static bool bit_of(const uint8_t *bits, uint16_t i) { return bits[i / 8] >> i % 8 & 1; }
+
+static uint64_t later(uint64_t a_ms, uint64_t b_ms) { return a_ms > b_ms ? a_ms : b_ms; }
 
 static bool is_moving(const struct sherd_partition *p) { return p->move.incarnation != 0; }
 
@@ -44,11 +45,12 @@ static bool is_whole(const struct sherd_membership *m, uint16_t index)
 static bool is_repairing(const struct sherd_membership *m)
 {
     static const uint8_t none[SHERD_PARTITIONS / 8];
+    size_t size = (m->map->partition_count + 7u) / 8;
 
     for (uint16_t i = 0; i < m->map->partition_count; i++)
         if (m->map->partitions[i].learners != 0) return true;
     for (uint16_t i = 0; i < m->map->node_count; i++)
-        if (memcmp(m->members[i].frozen, none, sizeof(none)) != 0) return true;
+        if (memcmp(m->members[i].frozen, none, size) != 0) return true;
     return m->audit_count != 0;
 }
 
@@ -89,7 +91,7 @@ static bool is_copied(const struct sherd_membership *m, uint16_t index)
 
 static bool has_frozen_for(const struct sherd_membership *m, uint64_t time_ms)
 {
-    return m->now_ms >= MAX(m->moves.frozen_ms, m->began_ms) + time_ms;
+    return m->now_ms >= later(m->moves.frozen_ms, m->began_ms) + time_ms;
 }
 
 static enum sherd_move_step end_freeze(const struct sherd_succession_env *env, uint16_t index)
@@ -117,7 +119,7 @@ static bool may_freeze(const struct sherd_succession_env *env, uint16_t index)
 static bool plan_freezes(const struct sherd_succession_env *env, struct sherd_move_plan *out)
 {
     uint16_t partitions = env->m->map->partition_count;
-    int most = MAX(partitions / SHERD_FROZEN_SHARE, 1), count = 0;
+    int most = partitions < SHERD_FROZEN_SHARE ? 1 : partitions / SHERD_FROZEN_SHARE, count = 0;
 
     for (uint16_t i = 0; i < partitions && count < most; i++) {
         if (out->steps[i] != SHERD_MOVE_WAIT || !may_freeze(env, i)) continue;
@@ -193,8 +195,8 @@ static bool pick_start(const struct sherd_succession_env *env, uint16_t index, c
         uint16_t from = p->node[slot], to = m->balance.node[index][slot];
 
         if (!usable[to] || !sherd_placement_is_open(&m->map->nodes[to]) ||
-            sherd_partition_slot_of(p, to) >= 0 ||
-            MAX(busy[from], busy[to]) >= SHERD_MOVES_PER_NODE)
+            sherd_partition_slot_of(p, to) >= 0 || busy[from] >= SHERD_MOVES_PER_NODE ||
+            busy[to] >= SHERD_MOVES_PER_NODE)
             continue;
         busy[from]++;
         busy[to]++;
@@ -232,7 +234,7 @@ static bool may_begin(const struct sherd_succession_env *env, const struct sherd
     const struct sherd_membership *m = env->m;
 
     return m->config.rebalances && !m->map->is_rebalance_paused && !env->sealing &&
-           m->now_ms >= MAX(m->moves.rest_ms, m->began_ms + SHERD_ALIVE_MS) &&
+           m->now_ms >= later(m->moves.rest_ms, m->began_ms + SHERD_ALIVE_MS) &&
            (plan->may_clean || env->paced_urgent);
 }
 
@@ -334,7 +336,9 @@ void sherd_move_commit(struct sherd_membership *m)
     m->moves.is_planned = false;
     if (resumed == 0 && !has_started) return;
 
-    uint64_t rest_ms = MIN(resumed * ROUND_MS / partitions, REST_MAX_MS);
+    uint64_t rest_ms = resumed * ROUND_MS / partitions;
 
-    m->moves.rest_ms = MAX(m->moves.rest_ms, m->now_ms + MAX(rest_ms, REST_MIN_MS));
+    if (rest_ms > REST_MAX_MS) rest_ms = REST_MAX_MS;
+
+    m->moves.rest_ms = later(m->moves.rest_ms, m->now_ms + later(rest_ms, REST_MIN_MS));
 }

@@ -347,7 +347,11 @@ static void copy_keeper(struct sim_keeper *to, const struct sim_keeper *from)
     allocate_maps(to);
 
     struct sherd_map *map = to->map, *next = to->next;
-    *to = *from;
+    /* There is room for many more members than a schedule has. */
+    memcpy(to, from, offsetof(struct sim_keeper, machine.members));
+    memcpy(to->machine.members, from->machine.members,
+           from->cluster->nodes * sizeof(from->machine.members[0]));
+    to->machine.moves.is_planned = false;
     to->map = to->machine.map = map;
     to->next = to->machine.next = next;
     sherd_map_copy(map, from->map);

@@ -278,7 +278,7 @@ static void run_row(void **state)
 static void work(struct rig *r)
 {
     for (struct node *n = r->nodes; n < r->nodes + NODES_MAX; n++)
-        for (uint16_t i = 0; i < PARTITIONS_MAX; i++) {
+        for (uint16_t i = 0; i < r->m.map->partition_count; i++) {
             const struct sherd_partition_state *s = &n->states[i];
 
             set_bit(n->report.rebuilt, i, s->incoming != 0);
@@ -319,7 +319,7 @@ static void test_six_nodes_become_nine(void **state)
     }
     memset(usable, true, sizeof(usable));
     assert_int_equal(sherd_balance_plan(&r->m.balance, r->m.map, usable), 0);
-    for (uint16_t i = 0; i < PARTITIONS_MAX; i++) {
+    for (uint16_t i = 0; i < r->m.map->partition_count; i++) {
         assert_true(sherd_partition_is_clean(&r->m.map->partitions[i]));
         assert_int_equal(r->m.map->partitions[i].move.incarnation, 0);
     }
