@@ -5,6 +5,7 @@
 #include "coord/base/assert.h"
 #include "coord/map/placement.h"
 #include "coord/map/retained.h"
+#include "coord/map/survivors.h"
 #include "coord/membership/seal.h"
 
 enum { DRAINING_SILENCE_MS = 3000 }; /* a node that is leaving anyway is not waited for longer */
@@ -170,33 +171,10 @@ static void admit(const struct sherd_succession_env *env, uint16_t index,
     out->learners &= ~ready;
 }
 
-/* Voters of `x` that still have the memory they voted with, among these slots of `p`. */
-static uint8_t survivors(const struct sherd_partition *p, const struct sherd_epoch *x,
-                         uint32_t slots)
-{
-    uint8_t count = 0;
-
-    for (uint32_t rest = x->voters & slots; rest != 0; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        if (x->incarnation[slot] == p->incarnation[slot]) count++;
-    }
-    return count;
-}
-
-/* Whether enough of every open epoch is left for an answer to be fresh (PROTOCOL 7.4). Without, it
- * cannot even be said which keys had a value: after a scan of what is left, they would have none.
- */
 static bool is_traceable(const struct sherd_membership *m, const struct sherd_partition *p,
                          uint32_t slots)
 {
-    uint32_t count = live_epochs(p, m->map->live);
-
-    for (uint32_t i = 0; i < count; i++) {
-        const struct sherd_epoch *x = &p->open[i];
-        struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
-        if (survivors(p, x, slots) < quorum.n - quorum.q + 1) return false;
-    }
-    return true;
+    return sherd_partition_is_traceable(p, live_epochs(p, m->map->live), slots);
 }
 
 bool sherd_succession_suffices(const struct sherd_membership *m, const struct sherd_partition *p,
@@ -309,7 +287,8 @@ static bool holds_all_values(const struct sherd_partition *p, uint32_t slots)
     for (const struct sherd_epoch *x = p->open; x < p->open + p->open_count; x++) {
         struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
 
-        if (quorum.n - survivors(p, x, slots) > sherd_quorum_losses(quorum)) return false;
+        if (quorum.n - sherd_epoch_survivors(p, x, slots) > sherd_quorum_losses(quorum))
+            return false;
     }
     return true;
 }
