@@ -181,12 +181,15 @@ static bool is_well_connected(const struct sherd_candidate *c)
 {
     const struct sherd_conf *conf = c->conf;
     uint64_t now = now_ms();
-    size_t reached = 0;
+    size_t members = 0, reached = 0;
 
-    for (size_t i = 0; i < conf->node_count; i++)
+    for (size_t i = 0; i < SHERD_NODES_MAX; i++) {
+        if (!sherd_progress_counts_node(c->progress, conf->node_count, i)) continue;
+        members++;
         reached +=
             (int)i == conf->self || sherd_progress_is_recent(c->progress->reached_ms[i], now);
-    return 2 * reached > conf->node_count && !is_stuck(c);
+    }
+    return 2 * reached > members && !is_stuck(c);
 }
 
 static void challenge_if_unheard(struct sherd_candidate *c)
