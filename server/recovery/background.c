@@ -10,6 +10,7 @@
 #include "client/base/clock.h"
 #include "client/base/log.h"
 #include "coord/membership/newcomer.h"
+#include "coord/membership/nodes.h"
 #include "server/common/versions.h"
 #include "server/recovery/census.h"
 #include "server/recovery/compare.h"
@@ -57,13 +58,22 @@ struct sherd_background {
     uint64_t heard_clock; /* ... as a clock of ballots, LOOKBACK_MS before */
 };
 
+static bool counts(const struct sherd_background *b, uint16_t node)
+{
+    return sherd_progress_counts_node(b->turn.progress, b->conf->node_count, node);
+}
+
 /* Whether any other node can be reached; alone, there is nobody to be heard. */
 static bool hears_anybody(const struct sherd_background *b)
 {
-    for (size_t i = 0; i < b->conf->node_count; i++)
-        if ((int)i != b->conf->self && sherd_engine_is_reachable(b->turn.engine, (uint16_t)i))
-            return true;
-    return b->conf->node_count < 2;
+    bool is_alone = true;
+
+    for (uint16_t node = 0; node < SHERD_NODES_MAX; node++) {
+        if (node == b->conf->self || !counts(b, node)) continue;
+        if (sherd_engine_is_reachable(b->turn.engine, node)) return true;
+        is_alone = false;
+    }
+    return is_alone;
 }
 
 /* A stopped process does not know that it was; a cut cable looks the same from here. Whatever was
@@ -86,18 +96,24 @@ static void note_absence(struct sherd_background *b)
 static void note_reached(struct sherd_background *b)
 {
     const struct sherd_map *map = sherd_engine_map(b->turn.engine);
-    size_t count = MAX(b->conf->node_count, map ? map->node_count : 0U);
+    struct sherd_progress *progress = b->turn.progress;
+    size_t count = map ? map->node_count : b->conf->node_count;
 
-    for (uint16_t node = 0; node < count; node++)
+    for (uint16_t node = 0; node < count; node++) {
+        bool is_counted = map && sherd_map_counts_node(map, node);
+
         if (!map || sherd_engine_is_reachable(b->turn.engine, node))
-            atomic_store_explicit(&b->turn.progress->reached_ms[node], b->turn.now_ms,
+            atomic_store_explicit(&progress->reached_ms[node], b->turn.now_ms,
                                   memory_order_relaxed);
+        atomic_store_explicit(&progress->counts[node], is_counted, memory_order_relaxed);
+    }
+    if (map && !progress->has_map) progress->has_map = true;
 }
 
 static bool hears_everybody(const struct sherd_background *b)
 {
-    for (uint16_t node = 0; node < b->conf->node_count; node++)
-        if (!sherd_engine_is_reachable(b->turn.engine, node)) return false;
+    for (uint16_t node = 0; node < SHERD_NODES_MAX; node++)
+        if (counts(b, node) && !sherd_engine_is_reachable(b->turn.engine, node)) return false;
     return true;
 }
 
@@ -224,13 +240,14 @@ static void *run(void *context)
     return NULL;
 }
 
-/* Everybody but this node. */
+/* Everybody but this node, and those that were removed before it joined. */
 static size_t fill_seeds(struct sherd_background *b)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < b->conf->node_count; i++)
-        if ((int)i != b->conf->self) b->seeds[count++] = b->conf->nodes[i].endpoint;
+        if ((int)i != b->conf->self && b->conf->nodes[i].weight != 0)
+            b->seeds[count++] = b->conf->nodes[i].endpoint;
     return count;
 }
 

@@ -207,10 +207,11 @@ static json_t *unreached_json(const struct sherd_node_stats *s)
 {
     json_t *nodes = json_array();
 
-    for (size_t i = 0; i < s->conf->node_count; i++) {
+    for (size_t i = 0; i < SHERD_NODES_MAX; i++) {
         uint64_t reached_ms = atomic_load(&s->progress->reached_ms[i]);
 
         if (i != s->partitions->node &&
+            sherd_progress_counts_node(s->progress, s->conf->node_count, i) &&
             s->clock->now_ms > MAX(reached_ms, s->clock->started_ms) + SHERD_UNREACHED_MS)
             json_array_append_new(nodes, number(i));
     }
