@@ -8,6 +8,7 @@
 #include "client/base/clock.h"
 #include "client/engine/maps.h"
 #include "coord/membership/map_codec.h"
+#include "coord/membership/nodes.h"
 
 _Static_assert((int)SHERD_NS_MAX >= (int)SHERD_NAMESPACES_MAX, "all of a map fit");
 _Static_assert((int)SHERD_NS_CACHE == (int)SHERD_CACHE, "kinds have the same numbers");
@@ -32,7 +33,7 @@ enum {
 static bool have_disks(const struct sherd_map *map)
 {
     for (uint16_t i = 0; i < map->node_count; i++)
-        if (!map->nodes[i].has_disk) return false;
+        if (sherd_map_counts_node(map, i) && !map->nodes[i].has_disk) return false;
     return true;
 }
 
