@@ -129,12 +129,13 @@ static void another_format_is_not_damage(void **state)
 
 static void format_3_is_read_and_older_ones_are_not(void **state)
 {
-    enum { COUNT = 2, NODE_COUNT_BYTES = 2, COLLECTIONS_BYTES = COUNT * 28 };
+    enum { COUNT = 2, NODE_COUNT_BYTES = 2, COLLECTIONS_BYTES = COUNT * 28, IMAGE_BYTES = 8 };
     struct sherd_node_state in = some_state(COUNT), out;
 
     (void)state;
     in.node_count = 0;
-    size = sherd_node_state_encode(&in, bytes) - COUNT - NODE_COUNT_BYTES - COLLECTIONS_BYTES;
+    size = sherd_node_state_encode(&in, bytes) - COUNT - NODE_COUNT_BYTES - COLLECTIONS_BYTES -
+           IMAGE_BYTES;
     sherd_bytes_put_u32(bytes + 4, 3);
     sign();
     assert_int_equal(decode(&out), 0);
