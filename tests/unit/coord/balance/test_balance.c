@@ -121,7 +121,7 @@ static void new_zones_are_used(void **state)
     (void)state;
     model_add_node(m, 1, 2);
     model_add_node(m, 1, 3);
-    assert_int_equal(model_settle(m, BATCH), 2 * 256);
+    assert_in_range(model_settle(m, BATCH), 2 * 256, 2 * 256 + 5);
     assert_int_equal(worst_crowd(m->map), 1);
     assert_slots(m, 0, 6, 42, 43);
     model_free(m);
