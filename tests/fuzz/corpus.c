@@ -1,6 +1,7 @@
 /* fuzz_corpus FOLDER - writes what the fuzz targets begin from, FOLDER/<target>/..., always the
  * same bytes. Run it again when a format changes. What was found by fuzzing is not made here. */
 #include "tests/fuzz/corpus.h"
+#include "coord/wire/mirror.h"
 #include "coord/wire/raft.h"
 
 #include <stdio.h>
@@ -313,6 +314,36 @@ static void write_raft(void)
     }
 }
 
+static void write_mirror(void)
+{
+    static const struct sherd_mirror_summary summary = {
+        .last = 9, .count = 2, .digests = {{3, 4}, {8, 5}}
+    };
+    struct sherd_mirror_request r = {.step = SHERD_MIRROR_COMPARE, .incarnation = 7, .run = 1};
+    struct sherd_mirror_item item = {
+        .hash = 3, .key = {"key", 3},
+             .record.count = 2
+    };
+    uint8_t bytes[1024], *payload = bytes + SHERD_MIRROR_REQUEST_BYTES;
+    struct sherd_writer_buffer out = {bytes, SHERD_MIRROR_REQUEST_BYTES, sizeof(bytes)};
+
+    sherd_mirror_put_request(bytes, &r);
+    corpus_write(
+        "mirror", "compare",
+        (struct sherd_bytes){bytes, out.size + sherd_mirror_put_summary(payload, &summary)});
+    r.step = SHERD_MIRROR_STORE;
+    sherd_mirror_put_request(bytes, &r);
+    sherd_mirror_put_page(payload, &(struct sherd_mirror_page){.reached = 9, .frozen_in = 2});
+    out.size += SHERD_MIRROR_PAGE_BYTES;
+    item.record.entries[0] = (struct sherd_entry){
+        .committed = true, .has_shard = true, .shard = {"shard", 5}
+    };
+    item.record.entries[1] = (struct sherd_entry){.ballot.epoch = 1, .shown = true};
+    for (item.kind = SHERD_MIRROR_GONE; item.kind <= SHERD_MIRROR_MORE; item.kind++)
+        sherd_mirror_put_item(&out, &item);
+    corpus_write("mirror", "store", (struct sherd_bytes){bytes, out.size});
+}
+
 int main(int argc, char **argv)
 {
     if (argc != 2) stop("usage: fuzz_corpus FOLDER");
@@ -333,6 +364,7 @@ int main(int argc, char **argv)
     write_limit_maps();
     write_reports();
     write_raft();
+    write_mirror();
     corpus_write_store();
     corpus_write_texts();
     return 0;
