@@ -1,6 +1,6 @@
 #!/bin/sh
 # tiers.sh: servers on disk keep a cache in memory. It evicts, leaves the disk alone, and is rebuilt
-# after a restart. Neither tier stops the other when it is full or fails.
+# after a crash. Neither tier stops the other when it is full or fails.
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
 
@@ -50,8 +50,9 @@ node kill 1
 has hot herb sage
 has default fruit apple
 
-echo '== all restart: the disk goes on, and the cache begins empty'
+echo '== all restart without their images: the disk goes on, and the cache begins empty'
 stop_servers
+rm "$cluster"/node-*.state/image-*
 expect 0 sherd cluster up --dir "$cluster"
 expect 0 sherd status --wait 60
 has default fruit apple
