@@ -17,6 +17,7 @@
 #include "server/node/records.h"
 #include "server/node/stores.h"
 #include "server/node/work_queues.h"
+#include "server/service/backups.h"
 #include "server/service/changes.h"
 #include "server/service/contention.h"
 #include "server/service/large_values.h"
@@ -39,6 +40,7 @@ struct sherd_key_requests {
     struct sherd_budget *budget;
     struct sherd_load *load;
     struct sherd_changes *changes;
+    struct sherd_backups *backups;
     struct sherd_large_values *large;
     struct sherd_replies *replies;
     struct sherd_contention *contention;
