@@ -1,0 +1,123 @@
+#include "client/api/snapshot/loader.h"
+
+#include <sherd/async.h>
+
+#include "coord/base/bytes.h"
+
+enum { RETRIES = 3 };
+
+int sherd_loader_flush(struct sherd_loader *l)
+{
+    size_t done = 0;
+    int rc = 0;
+
+    /* Later writes of a key must follow an earlier one again, so all from a failure on are
+     * repeated.
+     */
+    for (unsigned failures = 0; rc == 0 && done < l->count; failures++) {
+        size_t before = done;
+
+        l->has_written = true;
+        rc = sherd_run_all(l->client, l->writes + done, l->count - done);
+        while (rc == 0 && done < l->count && l->writes[done].outcome == SHERD_OK)
+            done++;
+        if (done > before) failures = 0;
+        if (done < l->count &&
+            (failures == RETRIES || !sherd_outcome_may_pass(l->writes[done].outcome)))
+            rc = sherd_ledger_check(l->ledger, rc, l->writes[done].outcome, NULL);
+    }
+    l->count = l->size = 0;
+    return rc;
+}
+
+static struct sherd_bytes keep(struct sherd_loader *l, struct sherd_bytes bytes)
+{
+    uint8_t *copy = l->bytes + l->size;
+
+    sherd_bytes_put(copy, bytes);
+    l->size += bytes.size;
+    return (struct sherd_bytes){copy, bytes.size};
+}
+
+static int add(struct sherd_loader *l, struct sherd_op write)
+{
+    size_t size = write.key.size + write.attributes.size + write.value.size;
+    bool fits = l->count < SHERD_LOADER_KEYS && l->size + size <= sizeof(l->bytes);
+    int rc = fits ? 0 : sherd_loader_flush(l);
+
+    if (rc < 0) return rc;
+    write.key = keep(l, write.key);
+    write.attributes = keep(l, write.attributes);
+    write.value = keep(l, write.value);
+    l->writes[l->count++] = write;
+    return 0;
+}
+
+/* In the first pass there is nothing to override. */
+static int delete_key(struct sherd_loader *l, uint32_t ns, struct sherd_bytes key)
+{
+    if (!l->ledger->is_in_changes || key.size == 0) return 0;
+    return add(l, (struct sherd_op){.kind = SHERD_OP_DELETE, .ns = ns, .key = key});
+}
+
+static int take_value(struct sherd_loader *l, uint32_t ns,
+                      const struct sherd_archive_record *record)
+{
+    const struct sherd_op write = {
+        .kind = SHERD_OP_SET,
+        .ns = ns,
+        .key = record->key,
+        .value = record->data,
+        .attributes = record->attributes,
+        .expires_ms = record->ms != 0 ? record->ms : UINT64_MAX,
+    };
+
+    if (write.expires_ms <= sherd_now_ms(l->client)) {
+        l->ledger->report->expired++;
+        return delete_key(l, ns, record->key);
+    }
+    if (record->size <= SHERD_VALUE_MAX) return add(l, write);
+
+    int rc = sherd_loader_flush(l);
+
+    if (rc == 0) rc = sherd_put_open(l->client, &write, 0, &l->upload);
+    if (rc == 0) sherd_put_expect(l->upload, record->size);
+    l->missing = record->size;
+    return rc;
+}
+
+void sherd_loader_fini(struct sherd_loader *l)
+{
+    sherd_put_end(l->upload);
+    l->upload = NULL;
+}
+
+static int take_part(struct sherd_loader *l, struct sherd_bytes part)
+{
+    struct sherd_op commit = {.outcome = SHERD_UNCERTAIN};
+    enum sherd_outcome outcome = SHERD_OK;
+
+    if (!l->upload) return 0;
+
+    int rc = sherd_put_write(l->upload, part, &outcome);
+
+    l->missing -= (uint32_t)part.size;
+    if (rc < 0 || outcome != SHERD_OK || l->missing > 0)
+        return sherd_ledger_check(l->ledger, rc, outcome, NULL);
+    l->has_written = true;
+    for (unsigned i = 0; rc == 0 && i <= RETRIES && commit.outcome == SHERD_UNCERTAIN; i++)
+        rc = sherd_put_commit(l->upload, &commit);
+    sherd_loader_fini(l);
+    return sherd_ledger_check(l->ledger, rc, commit.outcome, NULL);
+}
+
+int sherd_loader_take(struct sherd_loader *l, uint32_t ns,
+                      const struct sherd_archive_record *record)
+{
+    switch (record->kind) {
+    case SHERD_ARCHIVE_VALUE: return take_value(l, ns, record);
+    case SHERD_ARCHIVE_PART: return take_part(l, record->data);
+    case SHERD_ARCHIVE_CANCEL: sherd_loader_fini(l); return 0;
+    default: return delete_key(l, ns, record->key);
+    }
+}

@@ -1,0 +1,34 @@
+/* loader.h - writes the keys of an archive to a cluster, in batches and in their order.
+ *
+ * It repeats a write whose outcome is unknown. That is safe because nobody else writes these keys.
+ */
+#ifndef SHERD_CLIENT_API_SNAPSHOT_LOADER_H
+#define SHERD_CLIENT_API_SNAPSHOT_LOADER_H
+
+#include "client/api/snapshot/ledger.h"
+
+enum { SHERD_LOADER_KEYS = 1024, SHERD_LOADER_BYTES = 16 << 20 };
+
+/* The owner sets the first two members and zeroes the rest. */
+struct sherd_loader {
+    struct sherd_client *client;
+    struct sherd_ledger *ledger;
+    bool has_written;
+    struct sherd_upload *upload; /* NULL while the parts of a large value are skipped */
+    uint32_t missing;            /* bytes of it */
+    size_t count, size;
+    struct sherd_op writes[SHERD_LOADER_KEYS];
+    uint8_t bytes[SHERD_LOADER_BYTES]; /* of their keys, attributes and values */
+};
+
+/* Takes a VALUE, PART, CANCEL, DELETE or LOST. `ns` is as in struct sherd_op. 0, or a negative
+ * errno. */
+int sherd_loader_take(struct sherd_loader *l, uint32_t ns,
+                      const struct sherd_archive_record *record);
+
+/* Waits until all that it has taken is written. */
+int sherd_loader_flush(struct sherd_loader *l);
+
+void sherd_loader_fini(struct sherd_loader *l);
+
+#endif
