@@ -73,6 +73,7 @@ enum cli_option {
     CLI_LOST,
     CLI_NUL,
     CLI_ATTR,
+    CLI_VERIFY,
     CLI_ROLE,
     CLI_TABLES,
     CLI_METRICS,
@@ -104,7 +105,7 @@ struct cli_attributes {
 };
 
 struct cli_options {
-    bool json, help, version, watch, accept_loss, gateway, purge, existing, lost;
+    bool json, help, version, watch, accept_loss, gateway, purge, existing, lost, verify;
     bool null;
     unsigned questions;                         /* how often -h, --help or --version was given */
     cli_option_set given;                       /* CLI_TAKES() of what the command line has */

@@ -126,6 +126,8 @@ static const struct row {
     [CLI_NUL] = {"null", FLAG, FIELD(null), 0, 0, "", "end each key with NUL, not a newline; also -0"},
     [CLI_ATTR] = {"attr", ATTRIBUTE, FIELD(attributes), 0, 0, "NAME=VALUE",
                   "store this attribute with the value; may be repeated"},
+    [CLI_VERIFY] = {"verify", FLAG, FIELD(verify), 0, 0, "",
+                    "only check the archive; this needs no cluster"},
     [CLI_ROLE] = {"role", TEXT, FIELD(role), 0, 0, "ROLE", "reader, writer, gateway, admin or node"},
     [CLI_INTERVAL] = {"interval", SECONDS, FIELD(interval_ms), 0, 3600, "TIME",
                       "between two snapshots, such as 500ms or 5s (default: 2s)"},

@@ -56,7 +56,7 @@ enum sherd_message_kind {
     SHERD_REBALANCE = 52, /* body: pause or resume the planned moves; answer SEALED or NACK */
     /* to a node */
     SHERD_MIRROR = 53, /* body: a step of the copy of a slot that moves; answer RESULT */
-    SHERD_PAUSE = 54,  /* body: namespaces whose new writes wait for `since` ms; answer ACK */
+    SHERD_PAUSE = 54,  /* body: a step of a backup (pause.h); answer RESULT, ACK or NACK */
     /* answers */
     SHERD_ACK = 32,
     SHERD_NACK = 33,

@@ -192,6 +192,10 @@ static void on_node_request(struct sherd_requests *q, const struct sherd_request
     case SHERD_FIND_KEEPER: on_find_keeper(q, r, reply); return;
     case SHERD_STATS: on_stats(q, r, rights, reply); return;
     case SHERD_GET_USERS: on_get_users(q, r, rights, reply); return;
+    case SHERD_PAUSE:
+        sherd_backups_serve(q->keys->backups, r, q->partitions, q->clock->now_ms, q->replies,
+                            reply);
+        return;
     case SHERD_USAGE:
         if (sherd_activity_add(q->activity, r->body, rights, q->clock->now_ms) < 0) break;
         sherd_replies_add_small(q->replies, r, SHERD_ACK, SHERD_REASON_NONE, reply);

@@ -70,6 +70,7 @@ struct sherd_service {
     struct sherd_scrub scrub;
     struct sherd_tuning tuning;
     struct sherd_changes changes;
+    struct sherd_backups backups;
     struct sherd_large_values large;
     struct sherd_replies replies;
     struct sherd_listing listing;
@@ -227,6 +228,7 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
         .budget = &s->budget,
         .load = &s->load,
         .changes = &s->changes,
+        .backups = &s->backups,
         .large = &s->large,
         .replies = &s->replies,
         .counters = &s->node.counters,
@@ -380,6 +382,7 @@ void sherd_service_close(struct sherd_service *s)
     sherd_mirror_fini(&s->mirror);
     sherd_listing_fini(&s->listing);
     sherd_changes_fini(&s->changes);
+    sherd_backups_fini(&s->backups);
     sherd_caches_fini(&s->caches);
     sherd_local_node_fini(&s->node);
     free(s);
@@ -607,6 +610,7 @@ static void tick(struct sherd_service *s)
     sherd_unread_close_stalled(s->unread);
     sherd_work_queues_drop_decided(&s->node.queues);
     sherd_changes_tick(&s->changes, s->node.clock.now_ms);
+    sherd_backups_tick(&s->backups, s->node.clock.now_ms);
     sherd_pressure_report(&s->node.stores, s->signals);
     sherd_partitions_tick(&s->node.partitions, s->node.clock.now_ms);
     sherd_mirror_tick(&s->mirror);

@@ -63,6 +63,7 @@ static void init_requests(struct rig *s, const struct sherd_conf *conf,
         .budget = &s->budget,
         .load = &s->load,
         .changes = &s->changes,
+        .backups = &s->backups,
         .replies = &s->replies,
         .counters = &s->node.counters,
         .signals = signals,
@@ -127,6 +128,7 @@ void rig_free(struct rig *s)
 {
     sherd_listing_fini(&s->listing);
     sherd_changes_fini(&s->changes);
+    sherd_backups_fini(&s->backups);
     sherd_caches_fini(&s->caches);
     sherd_local_node_fini(&s->node);
     free(s);

@@ -17,6 +17,7 @@ struct rig {
     struct sherd_scan scan;
     struct sherd_scrub scrub;
     struct sherd_changes changes;
+    struct sherd_backups backups;
     struct sherd_replies replies;
     struct sherd_listing listing;
     struct sherd_node_stats stats;
