@@ -282,8 +282,12 @@ void sherd_key_requests_serve(struct sherd_key_requests *k, struct sherd_request
         on_recall(k, r, reply);
     } else if (sherd_partitions_forbids(k->partitions, r)) {
         sherd_replies_add_small(k->replies, r, SHERD_NACK, SHERD_REASON_DISABLED, reply);
+    } else if (r->kind == SHERD_PREPARE &&
+               sherd_backups_hold_back(k->backups, r, k->clock->now_ms)) {
+        sherd_replies_add_small(k->replies, r, SHERD_STALE, SHERD_REASON_SEALING, reply);
     } else if (fits_reply(k, r, reply)) {
-        on_key(k, r, is_local, frame, reply);
+        if (on_key(k, r, is_local, frame, reply) && r->kind == SHERD_PREPARE)
+            sherd_backups_note_write(k->backups, r);
     } else {
         k->counters->reply_full++;
         /* The NACK of an INSERT would mean that the store is full: its deadline decides. */
