@@ -1,0 +1,38 @@
+#include "server/keeper/rebalance/report.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "coord/balance/progress.h"
+
+/* By the namespace's number, because a limited user may not learn the names. */
+static json_t *moved_json(const struct sherd_membership *m)
+{
+    json_t *out = json_object();
+    char id[sizeof("65535")];
+
+    for (uint16_t place = 0; place < m->map->namespaces.count; place++) {
+        if (m->pace.moved_in[place] == 0) continue;
+        (void)snprintf(id, sizeof(id), "%u", m->map->namespaces.list[place].id);
+        json_object_set_new(out, id, json_integer(m->pace.moved_in[place]));
+    }
+    return out;
+}
+
+json_t *sherd_keeper_rebalance_report(const struct sherd_membership *m, uint64_t now_ms)
+{
+    struct sherd_balance *plan = m->map->version != 0 ? malloc(sizeof(*plan)) : NULL;
+    struct sherd_progress_of_moves progress;
+    bool alive[SHERD_NODES_MAX] = {false};
+
+    if (!plan) return NULL;
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        alive[i] = sherd_member_is_alive(&m->members[i], now_ms);
+    sherd_balance_progress(plan, m->map, alive, &progress);
+    free(plan);
+    return json_pack("{s:b,s:I,s:I,s:I,s:I,s:o,s:I}", "paused", m->map->is_rebalance_paused,
+                     "remaining", (json_int_t)progress.remaining, "moving",
+                     (json_int_t)progress.moving, "blocked", (json_int_t)progress.blocked,
+                     "stranded", (json_int_t)progress.stranded, "moved", moved_json(m), "busy_ms",
+                     (json_int_t)m->pace.busy_ms);
+}
