@@ -25,6 +25,8 @@ extern const struct cli_command cli_watch;
 extern const struct cli_command cli_scan, cli_import, cli_verify;
 /* export.c */
 extern const struct cli_command cli_export;
+/* backup.c */
+extern const struct cli_command cli_backup, cli_restore;
 /* ns.c */
 extern const struct cli_command cli_ns_list, cli_ns_show;
 extern const struct cli_command cli_ns_create, cli_ns_set, cli_ns_drop;

@@ -35,18 +35,21 @@ static const struct cli_command version_command = {
 };
 
 static const struct cli_command *const commands[] = {
-    &cli_cluster_init,   &cli_cluster_up,   &cli_cluster_down, &cli_cluster_list, &cli_cluster_kill,
-    &cli_cluster_start,  &cli_cluster_wipe, &cli_set,          &cli_get,          &cli_del,
-    &cli_mset,           &cli_mget,         &cli_cas,          &cli_incr,         &cli_append,
-    &cli_prepend,        &cli_take,         &cli_touch,        &cli_expire,       &cli_attrs,
-    &cli_exists,         &cli_ttl,          &cli_scan,         &cli_import,       &cli_export,
-    &cli_verify,         &cli_status,       &cli_top,          &cli_du,           &cli_recover,
-    &cli_explain,        &cli_ns_list,      &cli_ns_show,      &cli_ns_create,    &cli_ns_set,
-    &cli_ns_drop,        &cli_txn_ls,       &cli_txn_resolve,  &cli_txn,          &cli_watch,
-    &cli_user_add,       &cli_user_list,    &cli_user_rotate,  &cli_user_revoke,  &cli_user_token,
-    &cli_keeper_migrate, &cli_node_list,    &cli_node_add,     &cli_node_set,     &cli_node_drain,
-    &cli_node_remove,    &cli_config_list,  &cli_config_get,   &cli_config_set,   &cli_config_unset,
-    &cli_completion,     &help_command,     &version_command,
+    &cli_cluster_init, &cli_cluster_up,    &cli_cluster_down, &cli_cluster_list,
+    &cli_cluster_kill, &cli_cluster_start, &cli_cluster_wipe, &cli_set,
+    &cli_get,          &cli_del,           &cli_mset,         &cli_mget,
+    &cli_cas,          &cli_incr,          &cli_append,       &cli_prepend,
+    &cli_take,         &cli_touch,         &cli_expire,       &cli_attrs,
+    &cli_exists,       &cli_ttl,           &cli_scan,         &cli_import,
+    &cli_export,       &cli_verify,        &cli_backup,       &cli_restore,
+    &cli_status,       &cli_top,           &cli_du,           &cli_recover,
+    &cli_explain,      &cli_ns_list,       &cli_ns_show,      &cli_ns_create,
+    &cli_ns_set,       &cli_ns_drop,       &cli_txn_ls,       &cli_txn_resolve,
+    &cli_txn,          &cli_watch,         &cli_user_add,     &cli_user_list,
+    &cli_user_rotate,  &cli_user_revoke,   &cli_user_token,   &cli_keeper_migrate,
+    &cli_node_list,    &cli_node_add,      &cli_node_set,     &cli_node_drain,
+    &cli_node_remove,  &cli_config_list,   &cli_config_get,   &cli_config_set,
+    &cli_config_unset, &cli_completion,    &help_command,     &version_command,
 };
 
 /* How many of the words name the command: 0, 1 or 2. */

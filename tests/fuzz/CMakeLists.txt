@@ -27,6 +27,7 @@ endfunction()
 
 sherd_add_fuzz(wire SOURCES records.c LINKS sherd_coord)
 sherd_add_fuzz(credential RUNS 2000 LINKS sherd_client_core PkgConfig::SODIUM)
+sherd_add_fuzz(archive RUNS 1000 LINKS sherd_client_core)
 sherd_add_fuzz(map LINKS sherd_coord)
 sherd_add_fuzz(mirror LINKS sherd_coord)
 sherd_add_fuzz(raft LINKS sherd_coord)
@@ -49,7 +50,7 @@ sherd_add_fuzz(conf SOURCES ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_S
 # system that world_names.h names end in cli_world.c, or in fuzz_conf.c; the library is cli_cluster.c.
 set(cli ${PROJECT_SOURCE_DIR}/client/cli)
 sherd_sources(cli_sources ${cli} ${cli}/access ${cli}/data ${cli}/admin ${cli}/local
-  ${cli}/control ${cli}/setup)
+  ${cli}/archive ${cli}/control ${cli}/setup)
 list(APPEND cli_sources
   ${PROJECT_SOURCE_DIR}/client/access/credential.c
   ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c

@@ -1,6 +1,7 @@
 /* cli_cluster.c - the library's functions that client/cli uses, answered by the script. */
 #include <errno.h>
 #include <sherd/async.h>
+#include <sherd/backup.h>
 #include <sherd/config.h>
 #include <sherd/keeper.h>
 #include <sherd/users.h>
@@ -523,6 +524,29 @@ int sherd_user_list_update(struct sherd_client *c, struct sherd_user_list *list,
                             .role = (enum sherd_role)(cli_world_byte() % (SHERD_ROLE_NODE + 1)),
                             .changed_ms = 1};
     return 0;
+}
+
+int sherd_backup_verify(const struct sherd_archive_options *options,
+                        struct sherd_archive_report *report)
+{
+    *report = (struct sherd_archive_report){.outcome = cli_world_outcome(), .values = 1};
+    report->is_complete = report->outcome == SHERD_OK || report->outcome == SHERD_LOST;
+    options->notice(options->context, "a", (struct sherd_bytes){"\n", cli_world_byte() & 1}, "b");
+    options->progress(options->context, report);
+    return 0;
+}
+
+int sherd_backup(struct sherd_client *c, const struct sherd_archive_options *options,
+                 struct sherd_archive_report *report)
+{
+    SHERD_ASSERT(c != NULL);
+    return sherd_backup_verify(options, report);
+}
+
+int sherd_restore(struct sherd_client *c, const struct sherd_archive_options *options,
+                  struct sherd_archive_report *report)
+{
+    return sherd_backup(c, options, report);
 }
 
 int sherd_user_store(struct sherd_client *c, struct sherd_user *user, enum sherd_outcome *outcome)

@@ -57,6 +57,7 @@ int world_getaddrinfo(const char *name, const struct addrinfo *hints, struct add
 #define mkstemp(path)                       world_mkstemp(path)
 #define mkdir(path, mode)                   world_mkdir(path, mode)
 #define remove(path)                        world_remove(path)
+#define renameat2(at, from, ...)            world_remove(from)
 #define rmdir(path)                         world_remove(path)
 #define nftw(path, each, fds, flags)        world_nftw(path, each, fds, flags)
 #define fts_open(paths, options, order)     world_fts_open(paths, options, order)
