@@ -314,6 +314,22 @@ static void on_node(struct sherd_keeper_server *s, const struct sherd_request *r
     send(s, r, &a);
 }
 
+static void on_rebalance(struct sherd_keeper_server *s, const struct sherd_request *r)
+{
+    const uint8_t *is_paused = r->body.data;
+    enum sherd_reason reason = SHERD_REASON_BAD;
+
+    if (refuses_other_map(s, r)) return;
+    if (r->body.size == 1 && *is_paused <= 1)
+        reason = sherd_membership_pause(&s->authority->membership, *is_paused != 0);
+    if (reason != SHERD_REASON_NONE) {
+        refuse(s, r, reason);
+        return;
+    }
+    log_info("keeper: the operator %s the planned moves", *is_paused ? "pauses" : "resumes");
+    answer_plain(s, r, SHERD_SEALED);
+}
+
 static void on_accept_loss(struct sherd_keeper_server *s, const struct sherd_request *r)
 {
     if (refuses_other_map(s, r)) return;
@@ -426,6 +442,7 @@ static void on_request(struct sherd_keeper_server *s, const struct sherd_request
     case SHERD_NAMESPACE: on_namespace(s, r); return;
     case SHERD_CONFIGURE: on_configure(s, r); return;
     case SHERD_NODE: on_node(s, r); return;
+    case SHERD_REBALANCE: on_rebalance(s, r); return;
     case SHERD_HEARTBEAT: on_heartbeat(s, r); return;
     case SHERD_STARTING:
         sherd_membership_hear_starting(&s->authority->membership, r->since, r->id,

@@ -11,6 +11,7 @@
 #include "coord/membership/seal.h"
 #include "coord/membership/succession.h"
 #include "coord/membership/takeover.h"
+#include "server/keeper/rebalance/report.h"
 
 static json_t *number(uint64_t n) { return json_integer((json_int_t)n); }
 
@@ -233,6 +234,7 @@ char *sherd_keeper_stats(const struct sherd_keeper_server *s)
     json_object_set_new(out, "without_quorum", without_quorum_json(a));
     json_object_set_new(out, "one_loss_from_lost", number(count_worn(&a->membership)));
     json_object_set_new(out, "crowded_zones", crowded_zones_json(map));
+    json_object_set_new(out, "rebalance", sherd_keeper_rebalance_report(&a->membership, a->now_ms));
     json_object_set_new(out, "nodes", nodes_json(a, s->refusals, s->serials));
     json_object_set_new(out, "counters", counters_json(s->counters, access));
     add_election(out, s);
