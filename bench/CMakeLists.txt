@@ -23,3 +23,8 @@ if(TARGET sherd_server_core)
   set_target_properties(sherd_bench_store PROPERTIES OUTPUT_NAME sherd-bench-store)
   target_link_libraries(sherd_bench_store PRIVATE sherd_flags sherd_server_core)
 endif()
+
+# The placement code by itself.
+add_executable(sherd_bench_balance balance/main.c balance/model.c)
+set_target_properties(sherd_bench_balance PROPERTIES OUTPUT_NAME sherd-bench-balance)
+target_link_libraries(sherd_bench_balance PRIVATE sherd_flags sherd_coord m)
