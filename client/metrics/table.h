@@ -103,6 +103,8 @@
     X(KEEPER_PARTITIONS, gauge, "sherd_keeper_partitions", "", "Partitions of the cluster.") \
     X(KEEPER_PARTITIONS_IN, gauge, "sherd_keeper_partitions_in_state", "state", \
       "Partitions by state. One partition can be in several states.") \
+    X(KEEPER_MOVES, gauge, "sherd_keeper_moves_remaining", "", \
+      "Slots that are still to move between nodes, including those under way.") \
     X(KEEPER_FAULT, gauge, "sherd_keeper_fault", "", "1 if the keeper cannot write its map.")
 
 #define SHERD_GATEWAY_METRIC_MAP(X) \
