@@ -124,25 +124,3 @@ int sherd_lookup_take(int lookup, struct sherd_addresses *out)
     if (size < 0 && errno == EAGAIN) return -EAGAIN;
     return size == sizeof(*out) && out->count > 0 ? 0 : -ENXIO;
 }
-
-int sherd_lookup_now(const char *endpoint, struct addrinfo **out)
-{
-    const struct addrinfo wanted = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
-    char host[SHERD_ENDPOINT_BYTES_MAX];
-    int rc;
-
-    copy_host(endpoint, host);
-    rc = getaddrinfo(host, NULL, &wanted, out);
-    if (rc == EAI_MEMORY) return -ENOMEM;
-    return rc == 0 ? 0 : -ENXIO;
-}
-
-void sherd_lookup_spell(const char *endpoint, const struct addrinfo *address,
-                        char out[SHERD_ENDPOINT_BYTES_MAX])
-{
-    const struct sockaddr_in *in = (const void *)address->ai_addr;
-    char host[INET_ADDRSTRLEN];
-
-    inet_ntop(AF_INET, &in->sin_addr, host, sizeof(host));
-    snprintf(out, SHERD_ENDPOINT_BYTES_MAX, "%s%s%s", scheme, host, strrchr(endpoint, ':'));
-}

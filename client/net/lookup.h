@@ -7,7 +7,6 @@
 #ifndef SHERD_CLIENT_NET_LOOKUP_H
 #define SHERD_CLIENT_NET_LOOKUP_H
 
-#include <netdb.h>
 #include <stdbool.h>
 
 #include "coord/base/limits.h"
@@ -33,10 +32,5 @@ int sherd_lookup_begin(const char *endpoint);
 
 /* The answer, once. 0; -EAGAIN: not yet; -ENXIO: no address was found. */
 int sherd_lookup_take(int lookup, struct sherd_addresses *out);
-
-/* The IPv4 addresses alone, and an endpoint with one of them. */
-int sherd_lookup_now(const char *endpoint, struct addrinfo **out);
-void sherd_lookup_spell(const char *endpoint, const struct addrinfo *address,
-                        char out[SHERD_ENDPOINT_BYTES_MAX]);
 
 #endif

@@ -44,7 +44,7 @@ static int configure_etcd(const struct cli *cli, const struct cli_session *s)
     int code = cli_layout_check_origin(cli, &s->place);
 
     if (code == 0) code = cli_members_add(cli, &s->place, cli->options.etcd_urls, NULL);
-    for (unsigned node = 0; code == 0 && node < s->conf.node_count; node++)
+    for (unsigned node = 0; code == 0 && node < SHERD_NODES_MAX; node++)
         cli_local_signal(s->place.dir, node, SIGHUP);
     return code;
 }

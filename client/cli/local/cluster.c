@@ -1,4 +1,4 @@
-/* cluster.c - local clusters: up, down, kill, start, wipe. */
+/* cluster.c - local clusters: up, down, stop, kill, start, wipe. */
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -6,190 +6,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/cli/admin/health.h"
-#include "client/cli/bar.h"
 #include "client/cli/commands.h"
 #include "client/cli/local/gateway.h"
 #include "client/cli/local/keys.h"
 #include "client/cli/local/layout.h"
 #include "client/cli/local/local.h"
 #include "client/cli/local/members.h"
+#include "client/cli/local/servers.h"
 
-enum {
-    START_MS_MAX = 30000,
-    ASK_MS = 500,
-    PAUSE_MS = 20,
-    DRAIN_MS = 5000,
-    WRITE_MS = 120000, /* to write everything to the disk */
-    KILL_MS = 5000,
-};
-
-/* A local cluster that is there. */
-struct local {
-    struct cli_place place;
-    struct sherd_conf conf;
-};
-
-static int load_local(const struct cli *cli, struct local *local)
-{
-    int code = cli_place_load(cli, &local->place, &local->conf);
-
-    if (code != 0) return code;
-    code = cli_layout_check_origin(cli, &local->place);
-    if (code != 0) sherd_conf_fini(&local->conf);
-    return code;
-}
-
-static int open_local(const struct cli *cli, struct local *out)
-{
-    int code = cli_place_find_local(cli, &out->place);
-    return code != 0 ? code : load_local(cli, out);
-}
-
-static int check_folder(const struct cli *cli, const struct local *local, unsigned node)
-{
-    if (!cli_layout_is_elsewhere(&local->place, node)) return 0;
-    return cli_fail(cli, CLI_ENVIRONMENT,
-                    "node %u keeps its state in another folder, and a local cluster must have all "
-                    "in %s, without links: if it was copied or moved, correct state_dir and "
-                    "keeper_dir in each node-N.conf",
-                    node, local->place.dir);
-}
-
-/* Whether a node that is stopped would be this cluster's: what it keeps, and who answers for it. */
-static int check_start(const struct cli *cli, const struct local *local, unsigned node)
-{
-    int code;
-
-    if (cli_probe_pid(local->place.dir, node) != 0) return 0;
-    code = check_folder(cli, local, node);
-    return code != 0 ? code : cli_layout_check_port_of(cli, &local->conf, node);
-}
-
-static int check_start_all(const struct cli *cli, const struct local *local)
-{
-    int code = 0;
-
-    for (unsigned i = 0; i < local->conf.node_count && code == 0; i++)
-        code = check_start(cli, local, i);
-    return code;
-}
-
-/* `is_new`: there is no cluster yet, and node 0 is to make the first map. */
-static int spawn_node(const struct cli *cli, const struct cli_place *place, unsigned node,
-                      bool is_new)
-{
-    enum cli_without_map without_map = CLI_WAIT_FOR_MAP;
-    int code = cli_layout_make_state(cli, place, node);
-
-    if (code == 0) code = cli_layout_share_keeper(cli, place, node);
-    if (is_new && node == 0) without_map = CLI_MAKE_MAP;
-    if (!is_new && cli_layout_is_candidate(place, node)) without_map = CLI_RECOVER_MAP;
-    return code != 0 ? code : cli_local_spawn(cli, place->dir, node, without_map);
-}
-
-/* Ends all servers; if `may_kill`, by force in the end. False: some have not ended. */
-static bool end_all(const char *dir, unsigned count, bool may_kill)
-{
-    for (unsigned i = 0; i < count; i++)
-        cli_local_signal(dir, i, SIGTERM);
-    for (unsigned i = 0; i < count; i++)
-        cli_local_signal(dir, i, SIGCONT); /* one that is stopped could not hear it */
-    if (cli_local_wait_gone(dir, count, may_kill ? DRAIN_MS : WRITE_MS)) return true;
-    for (unsigned i = 0; i < count && may_kill; i++)
-        cli_local_signal(dir, i, SIGKILL);
-    return may_kill && cli_local_wait_gone(dir, count, KILL_MS);
-}
-
-/* ---- Waiting for servers ---- */
-
-/* A signal that would end this program while servers start: they have to be looked after first. */
-static volatile sig_atomic_t is_interrupted;
-
-static void interrupt(int number)
-{
-    (void)number;
-    is_interrupted = 1;
-}
-
-static void catch_interrupts(void)
-{
-    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
-
-    for (size_t i = 0; i < LEN(numbers); i++)
-        if (signal(numbers[i], SIG_IGN) != SIG_IGN) signal(numbers[i], interrupt);
-}
-
-/* A keeper without a map waits for that of the nodes, also if there never was one. */
-static int not_ready(const struct cli *cli, const struct cli_place *place, unsigned node,
-                     uint64_t ms)
-{
-    static const char no_map[] =
-        ". The keeper has no map. If its folder was lost, try again with a longer --timeout; "
-        "only a cluster that never got through its first start holds nothing, and must be "
-        "purged";
-
-    return cli_fail(cli, CLI_ENVIRONMENT, "node %u is not ready after %.1f s; see %s/node-%u.log%s",
-                    node, (double)ms / 1000, place->dir, node,
-                    cli_layout_has_map(place) || cli_members_exist(place->dir) ? "" : no_map);
-}
-
-/* The first of the nodes that ended, or `last` + 1. While one is missing the others wait, too. */
-static unsigned find_dead(const char *dir, unsigned first, unsigned last)
-{
-    while (first <= last && cli_probe_pid(dir, first) != 0)
-        first++;
-    return first;
-}
-
-/* Until nodes first..last answer; with `live`, under a live map. 0, or an exit code. */
-static int wait_for(const struct cli *cli, struct cli_session *s, unsigned first, unsigned last,
-                    bool live)
-{
-    uint64_t limit_ms = cli->options.timeout_ms > 0 ? cli->options.timeout_ms : START_MS_MAX;
-    uint64_t began_ms = cli_now_ms();
-    struct cli_bar bar;
-    unsigned node = first;
-    int code = 0;
-
-    cli_bar_init(&bar, cli, "starting", 0);
-    while (node <= last && code == 0 && !is_interrupted) {
-        struct cli_node stats;
-        cli_node_read(s, (uint16_t)node, &stats);
-        bool is_ready = stats.stats != NULL && (!live || stats.live > 0);
-        cli_node_fini(&stats);
-        cli_bar_set(&bar, node - first, last - first + 1, 0);
-        if (is_ready) {
-            node++;
-            continue;
-        }
-        unsigned dead = find_dead(s->place.dir, node, last);
-        if (dead <= last)
-            code = cli_local_report_end(cli, s->place.dir, dead);
-        else if (cli_now_ms() - began_ms > limit_ms)
-            code = not_ready(cli, &s->place, node, limit_ms);
-        else
-            cli_sleep_ms(PAUSE_MS);
-    }
-    cli_bar_clear(&bar);
-    return code == 0 && is_interrupted ? cli_fail(cli, CLI_ENVIRONMENT, "interrupted") : code;
-}
-
-static int wait_ready(struct cli *cli, const struct cli_place *place, unsigned first, unsigned last,
-                      bool live)
-{
-    uint64_t given_ms = cli->options.timeout_ms;
-    struct cli_session session;
-    int code;
-
-    cli->options.timeout_ms = 0; /* --timeout is for the whole start, not for each question */
-    code = cli_session_open_at(cli, place, ASK_MS, &session);
-    cli->options.timeout_ms = given_ms;
-    if (code != 0) return code;
-    code = wait_for(cli, &session, first, last, live);
-    cli_session_close(&session);
-    return code;
-}
+enum { KILL_MS = 5000 };
 
 /* ---- up ---- */
 
@@ -203,23 +28,19 @@ static int wait_ready(struct cli *cli, const struct cli_place *place, unsigned f
 /* Whether there is anything on disk of nodes 0..count-1, whatever the configuration says now. */
 static bool is_kept(const struct cli_place *place, unsigned count)
 {
-    char path[CLI_PATH_SIZE];
-
-    for (unsigned i = 0; i < count; i++) {
-        cli_place_file(place->dir, i, "state", path);
-        if (access(path, F_OK) == 0) return true;
-    }
+    for (unsigned i = 0; i < count; i++)
+        if (cli_layout_may_have_store(place, i)) return true;
     return false;
 }
 
-static bool has_stores_elsewhere(const struct local *local)
+static bool has_stores_elsewhere(const struct cli_servers *local)
 {
     for (unsigned i = 0; i < local->conf.node_count && strcmp(local->conf.store, "lmdb") == 0; i++)
         if (cli_layout_is_elsewhere(&local->place, i)) return true;
     return false;
 }
 
-static bool may_be_kept(const struct local *local)
+static bool may_be_kept(const struct cli_servers *local)
 {
     return is_kept(&local->place, (unsigned)local->conf.node_count) || has_stores_elsewhere(local);
 }
@@ -237,6 +58,12 @@ static bool would_lose(const struct cli *cli, const struct cli_place *place, uns
     return lose;
 }
 
+static enum cli_patience patience_for(const struct cli *cli, const struct cli_place *place,
+                                      unsigned count)
+{
+    return would_lose(cli, place, count) ? CLI_KILL_NEVER : CLI_KILL_ONCE_SAVED;
+}
+
 /* Looks at the cluster that was in the folder before. What it kept in memory only is gone with its
  * servers: room is made. What it has on disk is taken up again, as it is: *nodes is set.
  * Either way it keeps its kind of store, unless the options choose one, and one with keys gets keys
@@ -244,7 +71,7 @@ static bool would_lose(const struct cli *cli, const struct cli_place *place, uns
 static int look_at_old(struct cli *cli, const struct cli_place *place, unsigned *nodes)
 {
     char again[CLI_AGAIN_SIZE];
-    struct local old = {.place = *place};
+    struct cli_servers old = {.place = *place};
     unsigned running;
     int code;
 
@@ -257,7 +84,7 @@ static int look_at_old(struct cli *cli, const struct cli_place *place, unsigned 
                         "cluster.conf: choose another --dir, or remove it",
                         place->dir);
     }
-    code = load_local(cli, &old);
+    code = cli_servers_load(cli, &old);
     if (code != 0) return code;
     if ((cli->options.given & (CLI_TAKES(STORE) | CLI_TAKES(SYNC))) == 0)
         cli->options.store = sherd_conf_store_of(old.conf.store);
@@ -284,23 +111,32 @@ static int look_at_old(struct cli *cli, const struct cli_place *place, unsigned 
                      place->dir, again, again);
     else
         *nodes = (unsigned)old.conf.node_count;
-    if (*nodes > 0) code = check_start_all(cli, &old);
+    if (*nodes > 0) code = cli_servers_check_start_all(cli, &old);
     sherd_conf_fini(&old.conf);
     return code;
 }
 
 /* `init`: there is no cluster yet, and the keeper is to make the first map. */
-static int start_all(struct cli *cli, const struct cli_place *place, unsigned count, bool init)
+static int start_all(struct cli *cli, const struct cli_place *place, bool init)
 {
-    int code = init && cli->options.etcd ? cli_members_add(cli, place, NULL, &is_interrupted)
-                                         : cli_members_start(cli, place->dir, &is_interrupted);
+    struct cli_servers local = {.place = *place};
+    int code = cli_servers_load(cli, &local);
 
+    if (code != 0) return code;
+
+    unsigned count = (unsigned)local.conf.node_count;
+    code = init && cli->options.etcd
+               ? cli_members_add(cli, place, NULL, &cli_servers_are_interrupted)
+               : cli_members_start(cli, place->dir, &cli_servers_are_interrupted);
     for (unsigned i = 0; i < count && code == 0; i++)
-        code = spawn_node(cli, place, i, init);
-    if (code == 0) code = wait_ready(cli, place, 0, count - 1, true);
-    if (code == 0 && cli->options.gateway) code = cli_gateway_start(cli, place, &is_interrupted);
+        if (cli_servers_has(&local, i)) code = cli_servers_spawn(cli, &local, i, init);
+    if (code == 0) code = cli_servers_await(cli, &local, 0, count - 1, true);
+    sherd_conf_fini(&local.conf);
+    if (code == 0 && cli->options.gateway)
+        code = cli_gateway_start(cli, place, &cli_servers_are_interrupted);
     if (code == 0) return 0;
-    end_all(place->dir, count, init || !would_lose(cli, place, count));
+    cli_servers_stop(place->dir, 0, count - 1,
+                     init ? CLI_KILL_SOON : patience_for(cli, place, count));
     cli_members_stop(place->dir);
     return code;
 }
@@ -369,8 +205,9 @@ static int print_addresses(const struct cli *cli, const struct cli_place *place)
     return CLI_OK;
 }
 
-static int print_again(const struct cli *cli, const struct cli_place *place, unsigned count)
+static int print_again(const struct cli *cli, const struct cli_place *place, unsigned ids)
 {
+    unsigned count = cli_probe_count_running(place->dir, ids);
     char nodes[CLI_COUNT_TEXT];
 
     if (cli->options.json)
@@ -380,7 +217,7 @@ static int print_again(const struct cli *cli, const struct cli_place *place, uns
                                     "nodes", (int)count));
     printf("%s started again, with what they had%s; files and logs in %s\n",
            cli_show_count(nodes, count, "node"),
-           would_lose(cli, place, count) ? ", unless they were killed (--sync)" : "", place->dir);
+           would_lose(cli, place, ids) ? ", unless they were killed (--sync)" : "", place->dir);
     return print_addresses(cli, place);
 }
 
@@ -413,13 +250,13 @@ static int bring_up(struct cli *cli, const struct cli_place *place)
     int code = look_at_old(cli, place, &kept);
 
     if (code == 0 && kept > 0) {
-        code = start_all(cli, place, kept, false);
+        code = start_all(cli, place, false);
         return code != 0 ? code : print_again(cli, place, kept);
     }
     if (code == 0) code = cli_layout_check_ports(cli);
     if (code == 0) code = cli_layout_write(cli, place);
     if (code != 0) return code;
-    code = start_all(cli, place, count, true);
+    code = start_all(cli, place, true);
     if (code == 0) return print_up(cli, place);
     cli_layout_remove(place, count);
     return code;
@@ -432,7 +269,7 @@ static int run_up(struct cli *cli)
     int code = cli_layout_check(cli), lock;
     bool is_new;
 
-    catch_interrupts();
+    cli_servers_catch_interrupts();
     if (code == 0) code = cli_place_find_local(cli, &place);
     if (code != 0) return code;
     is_new = access(place.dir, F_OK) != 0;
@@ -453,28 +290,30 @@ static int run_up(struct cli *cli)
 static int run_down(struct cli *cli)
 {
     char again[CLI_AGAIN_SIZE];
-    struct local local;
-    int code = open_local(cli, &local);
+    struct cli_servers local;
+    int code = cli_servers_open(cli, &local);
     char nodes[CLI_COUNT_TEXT];
     unsigned count, running;
-    bool kept, may_kill, is_spread, has_gateway;
+    enum cli_patience patience;
+    bool kept, is_spread, has_gateway;
 
     if (code != 0) return code;
     count = (unsigned)local.conf.node_count;
     running = cli_probe_count_running(local.place.dir, count);
     is_spread = has_stores_elsewhere(&local);
     kept = may_be_kept(&local) && !cli->options.purge;
-    may_kill = !kept || !would_lose(cli, &local.place, count);
+    patience = kept ? patience_for(cli, &local.place, count) : CLI_KILL_SOON;
+    if (kept) cli_servers_note_removals(&local);
     sherd_conf_fini(&local.conf);
     has_gateway = cli_probe_pid(local.place.dir, CLI_GATEWAY_PROCESS) != 0;
     if (!cli_gateway_stop(local.place.dir)) /* first, so that its requests can finish */
         return cli_fail(cli, CLI_ENVIRONMENT,
                         "the gateway does not end; 'sherd cluster list' shows its process");
-    if (!end_all(local.place.dir, count, may_kill))
+    if (!cli_servers_stop(local.place.dir, 0, count - 1, patience))
         return cli_fail(cli, CLI_ENVIRONMENT,
                         "some servers have not ended: 'sherd cluster list' shows which, 'sherd "
                         "cluster kill N' ends one%s",
-                        may_kill ? "" : ", which then has lost what it kept");
+                        patience != CLI_KILL_NEVER ? "" : ", which then has lost what it kept");
     if (!cli_members_stop(local.place.dir)) /* last, so that the keeper can release its lease */
         return cli_fail(cli, CLI_ENVIRONMENT,
                         "etcd does not end; 'sherd cluster list' shows its processes");
@@ -502,16 +341,18 @@ static int run_down(struct cli *cli)
     return CLI_OK;
 }
 
-/* ---- kill, start, wipe ---- */
+/* ---- stop, kill, start, wipe ---- */
 
-static int open_node(const struct cli *cli, struct local *local, uint16_t *node)
+static int open_node(const struct cli *cli, struct cli_servers *local, uint16_t *node)
 {
-    int code = open_local(cli, local);
+    int code = cli_servers_open(cli, local);
 
-    if (code == 0)
-        code = cli_place_node(cli, &local->conf, cli->words[0], node);
-    else
-        return code;
+    if (code != 0) return code;
+    code = cli_place_node(cli, &local->conf, cli->words[0], node);
+    if (code == 0 && !cli_layout_has_node(&local->conf, *node))
+        code = cli_fail(cli, CLI_USAGE, "node %u is not one of the servers in %s", *node,
+                        local->place.dir);
+    if (code == 0 && cli_probe_pid(local->place.dir, *node) == 0) cli_servers_note_removals(local);
     if (code != 0) sherd_conf_fini(&local->conf);
     return code;
 }
@@ -525,7 +366,7 @@ static int print_node(const struct cli *cli, uint16_t node, pid_t pid, const cha
     return CLI_OK;
 }
 
-static int kill_node(const struct cli *cli, const struct local *local, uint16_t node)
+static int kill_node(const struct cli *cli, const struct cli_servers *local, uint16_t node)
 {
     cli_local_signal(local->place.dir, node, SIGKILL);
     if (cli_local_wait_one_gone(local->place.dir, node, KILL_MS)) return 0;
@@ -534,55 +375,80 @@ static int kill_node(const struct cli *cli, const struct local *local, uint16_t 
 
 static int kill_member(const struct cli *cli)
 {
-    struct local local;
-    int code = open_local(cli, &local);
+    struct cli_servers local;
+    int code = cli_servers_open(cli, &local);
 
     if (code != 0) return code;
     sherd_conf_fini(&local.conf);
     return cli_members_kill(cli, local.place.dir, cli->words[0]);
 }
 
-static int run_kill(struct cli *cli)
+static int stop_node(const struct cli *cli, const struct cli_servers *local, uint16_t node)
 {
-    struct local local;
-    uint16_t node = 0;
-    pid_t pid;
-    int code;
+    if (cli_servers_stop(local->place.dir, node, node, CLI_KILL_NEVER)) return 0;
+    return cli_fail(cli, CLI_ENVIRONMENT, "node %u does not end; 'sherd cluster kill %u' ends it",
+                    node, node);
+}
 
-    if (strncasecmp(cli->words[0], "etcd", strlen("etcd")) == 0) return kill_member(cli);
-    code = open_node(cli, &local, &node);
+static int fail_for_removal(const struct cli *cli, uint16_t node)
+{
+    return cli_fail(cli, CLI_ENVIRONMENT,
+                    "node %u was removed: 'sherd cluster add' starts a new one", node);
+}
+
+static int end_node(const struct cli *cli,
+                    int (*end)(const struct cli *cli, const struct cli_servers *local,
+                               uint16_t node),
+                    const char *done)
+{
+    struct cli_servers local;
+    uint16_t node = 0;
+    int code = open_node(cli, &local, &node);
+
     if (code != 0) return code;
-    pid = cli_probe_pid(local.place.dir, node);
-    if (pid == 0)
+
+    pid_t pid = cli_probe_pid(local.place.dir, node);
+    if (pid != 0)
+        code = end(cli, &local, node);
+    else if (!cli_servers_has(&local, node))
+        code = fail_for_removal(cli, node);
+    else
         code = cli_fail(cli, CLI_ENVIRONMENT,
                         "node %u is not running: 'sherd cluster start %u' starts it", node, node);
-    else
-        code = kill_node(cli, &local, node);
     sherd_conf_fini(&local.conf);
-    return code != 0 ? code : print_node(cli, node, pid, "killed");
+    return code != 0 ? code : print_node(cli, node, pid, done);
+}
+
+static int run_stop(struct cli *cli) { return end_node(cli, stop_node, "stopped"); }
+
+static int run_kill(struct cli *cli)
+{
+    if (strncasecmp(cli->words[0], "etcd", strlen("etcd")) == 0) return kill_member(cli);
+    return end_node(cli, kill_node, "killed");
 }
 
 /* All that are not running. */
 static int start_stopped(struct cli *cli)
 {
-    struct local local;
-    int code = open_local(cli, &local);
+    struct cli_servers local;
+    int code = cli_servers_open(cli, &local);
     char nodes[CLI_COUNT_TEXT];
     unsigned started = 0;
 
     if (code != 0) return code;
-    code = check_start_all(cli, &local);
-    if (code == 0) code = cli_members_start(cli, local.place.dir, &is_interrupted);
+    cli_servers_note_removals(&local);
+    code = cli_servers_check_start_all(cli, &local);
+    if (code == 0) code = cli_members_start(cli, local.place.dir, &cli_servers_are_interrupted);
     for (unsigned i = 0; i < local.conf.node_count && code == 0; i++) {
-        if (cli_probe_pid(local.place.dir, i) != 0) continue;
-        code = spawn_node(cli, &local.place, i, false);
+        if (!cli_servers_has(&local, i) || cli_probe_pid(local.place.dir, i) != 0) continue;
+        code = cli_servers_spawn(cli, &local, i, false);
         started++;
     }
     if (code == 0)
-        code = wait_ready(cli, &local.place, 0, (unsigned)local.conf.node_count - 1, false);
+        code = cli_servers_await(cli, &local, 0, (unsigned)local.conf.node_count - 1, false);
     sherd_conf_fini(&local.conf);
     if (code == 0 && cli->options.gateway)
-        code = cli_gateway_start(cli, &local.place, &is_interrupted);
+        code = cli_gateway_start(cli, &local.place, &cli_servers_are_interrupted);
     if (code != 0) return code;
     if (cli->options.json)
         return print_json(cli, &local.place,
@@ -593,7 +459,7 @@ static int start_stopped(struct cli *cli)
 
 static int run_start(struct cli *cli)
 {
-    struct local local;
+    struct cli_servers local;
     uint16_t node = 0;
     int code;
 
@@ -601,12 +467,14 @@ static int run_start(struct cli *cli)
     if (cli->options.gateway) return cli_fail(cli, CLI_USAGE, "give either NODE or --gateway");
     code = open_node(cli, &local, &node);
     if (code != 0) return code;
-    code = check_start(cli, &local, node);
-    if (code == 0) code = spawn_node(cli, &local.place, node, false);
+    code = cli_servers_has(&local, node) ? cli_servers_check_start(cli, &local, node)
+                                         : fail_for_removal(cli, node);
+    if (code == 0) code = cli_servers_spawn(cli, &local, node, false);
     if (code == 0) {
-        code = wait_ready(cli, &local.place, node, node, false);
+        code = cli_servers_await(cli, &local, node, node, false);
         if (code != 0 && !would_lose(cli, &local.place, (unsigned)local.conf.node_count))
             kill_node(cli, &local, node);
+        if (code == 0 && !cli_servers_has(&local, node)) code = fail_for_removal(cli, node);
     }
     sherd_conf_fini(&local.conf);
     return code != 0 ? code
@@ -616,12 +484,12 @@ static int run_start(struct cli *cli)
 static int run_wipe(struct cli *cli)
 {
     char path[CLI_PATH_SIZE];
-    struct local local;
+    struct cli_servers local;
     uint16_t node = 0;
     int code = open_node(cli, &local, &node);
 
     if (code != 0) return code;
-    code = check_folder(cli, &local, node);
+    code = cli_servers_check_folder(cli, &local, node);
     if (code == 0) code = kill_node(cli, &local, node);
     if (code == 0) {
         cli_place_file(local.place.dir, node, "state", path);
@@ -676,6 +544,18 @@ const struct cli_command cli_cluster_down = {
     .options = CLI_TAKES(PURGE),
     .takes_no_ns = true,
     .run = run_down,
+};
+
+const struct cli_command cli_cluster_stop = {
+    .name = "cluster stop",
+    .arguments = "NODE",
+    .summary = "stops a server in order (SIGTERM), as for a rolling restart",
+    .help = "The node keeps what it has in memory. Returns when it has ended.\n\n"
+            "  sherd cluster stop 2 && sherd cluster start 2\n",
+    .words_min = 1,
+    .words_max = 1,
+    .takes_no_ns = true,
+    .run = run_stop,
 };
 
 const struct cli_command cli_cluster_kill = {

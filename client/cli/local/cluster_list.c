@@ -8,6 +8,7 @@
 #include "client/cli/local/local.h"
 #include "client/cli/local/members.h"
 #include "client/cli/local/registry.h"
+#include "client/cli/local/servers.h"
 
 static json_t *json_of_node(const char *dir, const struct sherd_conf *conf, unsigned node)
 {
@@ -15,7 +16,8 @@ static json_t *json_of_node(const char *dir, const struct sherd_conf *conf, unsi
 
     return json_pack(
         "{s:i, s:o, s:i, s:s}", "id", (int)node, "pid", pid == 0 ? json_null() : json_integer(pid),
-        "port", (int)cli_probe_port(conf->nodes[node].endpoint), "state", cli_local_state_of(pid));
+        "port", (int)cli_probe_port(conf->nodes[node].endpoint), "state",
+        pid == 0 && cli_servers_is_removed(dir, node) ? "removed" : cli_local_state_of(pid));
 }
 
 static json_t *json_of_local(const char *dir, const struct sherd_conf *conf, json_t *gateway)
@@ -24,7 +26,7 @@ static json_t *json_of_local(const char *dir, const struct sherd_conf *conf, jso
     char code[16];
 
     for (unsigned i = 0; i < conf->node_count; i++)
-        json_array_append_new(nodes, json_of_node(dir, conf, i));
+        if (cli_layout_has_node(conf, i)) json_array_append_new(nodes, json_of_node(dir, conf, i));
     snprintf(code, sizeof(code), "%u+%u", conf->k, conf->m);
     return json_pack("{s:o, s:s, s:o, s:o*, s:o*}", "dir", cli_json_text(dir), "code", code,
                      "nodes", nodes, "gateway", gateway, "etcd", cli_members_describe(dir));
@@ -39,7 +41,7 @@ static void print_local(const json_t *cluster)
            json_string_value(json_object_get(cluster, "code")));
     json_array_foreach(nodes, i, node)
     {
-        printf("  node %-3zu port %-5d %-9s", i,
+        printf("  node %-3d port %-5d %-9s", (int)json_integer_value(json_object_get(node, "id")),
                (int)json_integer_value(json_object_get(node, "port")),
                json_string_value(json_object_get(node, "state")));
         if (json_is_integer(json_object_get(node, "pid")))
@@ -53,12 +55,14 @@ static void print_local(const json_t *cluster)
 /* Adds a cluster to the list; one whose configuration is broken is left out, with a report. */
 static int add_local(const struct cli *cli, const struct cli_place *place, json_t *list)
 {
-    struct sherd_conf conf;
-    int code = cli_place_load(cli, place, &conf);
+    struct cli_servers servers = {.place = *place};
+    int code = cli_layout_load(cli, place, &servers.conf);
 
     if (code != 0) return code;
-    json_array_append_new(list, json_of_local(place->dir, &conf, cli_gateway_describe(cli, place)));
-    sherd_conf_fini(&conf);
+    cli_servers_note_removals(&servers);
+    json_array_append_new(
+        list, json_of_local(place->dir, &servers.conf, cli_gateway_describe(cli, place)));
+    sherd_conf_fini(&servers.conf);
     return 0;
 }
 

@@ -18,6 +18,7 @@
 #include "client/cli/local/text_file.h"
 
 static const char first_line[] = "# Written by 'sherd cluster up'; for servers and clients.\n";
+static const char added_line[] = "# Added by 'sherd cluster add', to join at ";
 
 bool cli_layout_is_on_disk(const struct cli *cli)
 {
@@ -93,6 +94,8 @@ static int try_port(unsigned port)
     close(fd);
     return rc;
 }
+
+bool cli_layout_is_port_free(unsigned port) { return try_port(port) == 0; }
 
 int cli_layout_check_port(const struct cli *cli, unsigned port, const char *advice)
 {
@@ -334,11 +337,13 @@ int cli_layout_check_origin(const struct cli *cli, const struct cli_place *place
 }
 
 /* By whatever path they are named. */
-static bool lies_in(char *path, const char *dir)
+static bool lies_in(const char *path, const char *dir)
 {
+    char copy[CLI_PATH_SIZE];
     struct stat a, b;
 
-    return stat(dirname(path), &a) == 0 && stat(dir, &b) == 0 && a.st_dev == b.st_dev &&
+    (void)snprintf(copy, sizeof(copy), "%s", path);
+    return stat(dirname(copy), &a) == 0 && stat(dir, &b) == 0 && a.st_dev == b.st_dev &&
            a.st_ino == b.st_ino;
 }
 
@@ -428,11 +433,28 @@ int cli_layout_make_state(const struct cli *cli, const struct cli_place *place, 
     int rc = 0, code = 0;
 
     if (!load_node(place, node, &conf)) return 0;
-    if (strcmp(conf.store, "lmdb") == 0) rc = make_durable_folder(conf.state_dir, place->dir);
+    if (strcmp(conf.store, "lmdb") == 0 || lies_in(conf.state_dir, place->dir))
+        rc = make_durable_folder(conf.state_dir, place->dir);
     if (rc != 0)
         code = cli_fail(cli, CLI_ENVIRONMENT, "cannot make %s: %s", conf.state_dir, strerror(-rc));
     sherd_conf_fini(&conf);
     return code;
+}
+
+bool cli_layout_may_have_store(const struct cli_place *place, unsigned node)
+{
+    char suffix[32], path[CLI_PATH_SIZE];
+    struct sherd_conf conf;
+
+    cli_place_file(place->dir, node, "state", path);
+    if (access(path, F_OK) != 0) return false;
+    (void)snprintf(suffix, sizeof(suffix), "state/store-%u", node);
+    cli_place_file(place->dir, node, suffix, path);
+    if (access(path, F_OK) == 0 || !load_node(place, node, &conf)) return true;
+
+    bool is_on_disk = strcmp(conf.store, "lmdb") == 0;
+    sherd_conf_fini(&conf);
+    return is_on_disk;
 }
 
 bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node)
@@ -452,21 +474,104 @@ bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node)
     return !is_here;
 }
 
+static void remove_node(const char *dir, unsigned node)
+{
+    static const char *const suffixes[] = {"conf", "pid", "state", "removed"};
+    char path[CLI_PATH_SIZE];
+
+    for (size_t i = 0; i < LEN(suffixes); i++) {
+        cli_place_file(dir, node, suffixes[i], path);
+        cli_local_remove(path);
+    }
+}
+
 void cli_layout_remove(const struct cli_place *place, unsigned node_count)
 {
-    static const char *const suffixes[] = {"conf", "pid", "state"};
     char path[CLI_PATH_SIZE];
 
     cli_place_file(place->dir, 0, "conf", path);
     if (cli_text_file_has_line(path, CLI_ETCD_INCLUDE) || cli_members_exist(place->dir))
         cli_members_remove(place->dir);
     for (unsigned i = 0; i < node_count; i++)
-        for (size_t j = 0; j < LEN(suffixes); j++) {
-            cli_place_file(place->dir, i, suffixes[j], path);
-            cli_local_remove(path);
-        }
+        remove_node(place->dir, i);
     keeper_of(place, path);
     cli_local_remove(path);
     cli_local_remove(place->conf);
     if (cli_keys_exist(place->dir)) cli_keys_remove(place->dir, node_count);
+}
+
+/* ---- added nodes ---- */
+
+static bool is_of_one_node(const char *line)
+{
+    static const char *const starts[] = {added_line, "self", "credential", "state_dir",
+                                         "metrics_port"};
+
+    line += strspn(line, " \t");
+    for (size_t i = 0; i < LEN(starts); i++)
+        if (strncmp(line, starts[i], strlen(starts[i])) == 0) return true;
+    return false;
+}
+
+static void print_added(FILE *file, FILE *model, const char *dir, const struct cli_added_node *node)
+{
+    char line[CLI_TEXT_LINE_SIZE] = "";
+
+    fprintf(file, "%s%s\n", added_line, node->endpoint);
+    while (fgets(line, sizeof(line), model) != NULL)
+        if (!is_of_one_node(line)) fprintf(file, "%.*s\n", (int)strcspn(line, "\r\n"), line);
+    if (cli_keys_exist(dir)) fprintf(file, "credential = \"node-%u.key\"\n", node->id);
+    fprintf(file, "state_dir = \"%s/node-%u.state\"\n", dir, node->id);
+    if (node->metrics_port != 0) fprintf(file, "metrics_port = %u\n", node->metrics_port);
+}
+
+int cli_layout_add(const struct cli *cli, const struct cli_place *place, unsigned model,
+                   const struct cli_added_node *node)
+{
+    char path[CLI_PATH_SIZE];
+    struct cli_text_file file;
+
+    cli_place_file(place->dir, model, "conf", path);
+
+    FILE *from = fopen(path, "re");
+    if (from == NULL) return cli_fail(cli, CLI_ENVIRONMENT, "%s: %s", path, strerror(errno));
+
+    int rc = cli_text_file_begin(&file);
+    if (rc == 0) print_added(file.out, from, place->dir, node);
+    fclose(from);
+    remove_node(place->dir, node->id);
+    cli_place_file(place->dir, node->id, "conf", path);
+    if (rc == 0) rc = cli_text_file_end(&file, path);
+    return rc == 0 ? 0 : cli_fail(cli, CLI_ENVIRONMENT, "cannot write %s: %s", path, strerror(-rc));
+}
+
+bool cli_layout_find_added(const char *dir, unsigned node, char out[SHERD_ENDPOINT_BYTES_MAX])
+{
+    char path[CLI_PATH_SIZE], rest[CLI_TEXT_LINE_SIZE];
+
+    cli_place_file(dir, node, "conf", path);
+    if (!cli_text_file_find_line(path, added_line, rest)) return false;
+    snprintf(out, SHERD_ENDPOINT_BYTES_MAX, "%.*s", (int)strcspn(rest, " \r\n"), rest);
+    return true;
+}
+
+int cli_layout_load(const struct cli *cli, const struct cli_place *place, struct sherd_conf *out)
+{
+    int code = cli_place_load(cli, place, out);
+
+    if (code != 0) return code;
+
+    struct sherd_conf_node *nodes = calloc(SHERD_NODES_MAX, sizeof(*nodes));
+    if (nodes == NULL) {
+        sherd_conf_fini(out);
+        return cli_fail_errno(cli, -ENOMEM);
+    }
+    for (size_t i = 0; i < out->node_count; i++)
+        nodes[i] = out->nodes[i];
+    free(out->nodes);
+    out->nodes = nodes;
+    for (unsigned i = 0; i < SHERD_NODES_MAX; i++)
+        if (cli_layout_find_added(place->dir, i, nodes[i].endpoint) && i >= out->node_count)
+            out->node_count = i + 1;
+    return 0;
 }

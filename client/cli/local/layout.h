@@ -19,6 +19,8 @@ bool cli_layout_is_on_disk(const struct cli *cli);
 /* Whether a port can be bound now; `advice` ends the report. 0, or an exit code. */
 int cli_layout_check_port(const struct cli *cli, unsigned port, const char *advice);
 
+bool cli_layout_is_port_free(unsigned port);
+
 /* Whether all ports of the nodes, the keeper and the gateway can be bound now. 0, or an exit code.
  */
 int cli_layout_check_ports(const struct cli *cli);
@@ -29,8 +31,35 @@ int cli_layout_check_port_of(const struct cli *cli, const struct sherd_conf *con
 /* Makes the folder and writes cluster.conf and node-N.conf. 0, or an exit code. */
 int cli_layout_write(const struct cli *cli, const struct cli_place *place);
 
-/* Makes the state_dir of a node that keeps its data on disk, unless it exists. A server refuses to
- * start without it. 0, or an exit code. */
+/* A node of `cluster add`. It is not in cluster.conf, and its own file names its endpoint. */
+struct cli_added_node {
+    uint16_t id;
+    char endpoint[SHERD_ENDPOINT_BYTES_MAX];
+    unsigned metrics_port; /* 0: none */
+};
+
+/* Writes its file with the settings of the node `model`. What an earlier node with this id has left
+ * is removed. 0, or an exit code. */
+int cli_layout_add(const struct cli *cli, const struct cli_place *place, unsigned model,
+                   const struct cli_added_node *node);
+
+/* Whether a node is such a one; `out` then has its endpoint. */
+bool cli_layout_find_added(const char *dir, unsigned node, char out[SHERD_ENDPOINT_BYTES_MAX]);
+
+/* Like cli_place_load(), and the added nodes are among the nodes. */
+int cli_layout_load(const struct cli *cli, const struct cli_place *place, struct sherd_conf *out);
+
+/* The ids may have gaps there, for nodes that were added in another way. */
+static inline bool cli_layout_has_node(const struct sherd_conf *conf, unsigned node)
+{
+    return node < conf->node_count && conf->nodes[node].endpoint[0] != '\0';
+}
+
+/* Whether the node has a state_dir, unless that is only for the image of its memory. */
+bool cli_layout_may_have_store(const struct cli_place *place, unsigned node);
+
+/* Makes the state_dir of a node, unless it exists. Without it, a server refuses a store on disk,
+ * and does not save its memory. 0, or an exit code. */
 int cli_layout_make_state(const struct cli *cli, const struct cli_place *place, unsigned node);
 
 /* The port on which a node or CLI_GATEWAY_PROCESS serves metrics, or 0 if it serves none. */

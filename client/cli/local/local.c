@@ -180,7 +180,7 @@ static int spawn(const struct cli *cli, const char *dir, unsigned node,
 }
 
 int cli_local_spawn(const struct cli *cli, const char *dir, unsigned node,
-                    enum cli_without_map without_map)
+                    enum cli_without_map without_map, struct cli_local_join *join)
 {
     char conf_path[CLI_PATH_SIZE];
     char name[] = "sherd-server", config[] = "--config", init_word[] = "--init";
@@ -188,8 +188,16 @@ int cli_local_spawn(const struct cli *cli, const char *dir, unsigned node,
     char keeper_lost[] = "--keeper-lost"; /* likewise */
     char *for_keeper[] = {
         [CLI_WAIT_FOR_MAP] = NULL, [CLI_MAKE_MAP] = init_word, [CLI_RECOVER_MAP] = keeper_lost};
-    char *argv[] = {name, config, conf_path, lost, for_keeper[without_map], NULL};
+    char join_word[] = "--join", endpoint_word[] = "--endpoint";
+    char *argv[10] = {name, config, conf_path, lost, for_keeper[without_map]};
+    char **next = &argv[without_map == CLI_WAIT_FOR_MAP ? 4 : 5];
 
+    if (join != NULL) {
+        *next++ = join_word;
+        *next++ = join->seeds;
+        *next++ = endpoint_word;
+        *next = join->endpoint;
+    }
     cli_place_file(dir, node, "conf", conf_path);
     return spawn(cli, dir, node, &server_program, argv);
 }
@@ -286,18 +294,6 @@ bool cli_local_wait_one_gone(const char *dir, unsigned node, unsigned timeout_ms
     while (cli_probe_pid(dir, node) != 0) {
         if (cli_now_ms() >= deadline_ms) return false;
         cli_sleep_ms(POLL_MS);
-    }
-    return true;
-}
-
-bool cli_local_wait_gone(const char *dir, unsigned count, unsigned timeout_ms)
-{
-    uint64_t deadline_ms = cli_now_ms() + timeout_ms;
-
-    for (unsigned node = 0; node < count; node++) {
-        uint64_t now_ms = cli_now_ms();
-        unsigned left_ms = now_ms < deadline_ms ? (unsigned)(deadline_ms - now_ms) : 0;
-        if (!cli_local_wait_one_gone(dir, node, left_ms)) return false;
     }
     return true;
 }

@@ -18,10 +18,16 @@ const char *cli_local_state_of(pid_t pid);
 /* What a server does if the keeper's folder or etcd has no map. */
 enum cli_without_map { CLI_WAIT_FOR_MAP, CLI_MAKE_MAP, CLI_RECOVER_MAP };
 
+/* What a server needs that is not in cluster.conf. */
+struct cli_local_join {
+    char endpoint[SHERD_ENDPOINT_BYTES_MAX];
+    char seeds[SHERD_NODES_MAX * SHERD_ENDPOINT_BYTES_MAX];
+};
+
 /* Starts sherd-server for DIR/node-N.conf, with a lock on DIR/node-N.pid and its output at the end
- * of DIR/node-N.log; does not wait for it. 0, or an exit code. */
+ * of DIR/node-N.log; does not wait for it. `join` may be NULL. 0, or an exit code. */
 int cli_local_spawn(const struct cli *cli, const char *dir, unsigned node,
-                    enum cli_without_map without_map);
+                    enum cli_without_map without_map, struct cli_local_join *join);
 
 /* Starts sherd-gateway likewise, as the process CLI_GATEWAY_PROCESS. */
 int cli_local_spawn_gateway(const struct cli *cli, const char *dir, char **argv);
@@ -47,10 +53,7 @@ int cli_local_await(const struct cli *cli, const struct cli_local_greeting *gree
 /* Sends a signal if the node's server is running. */
 void cli_local_signal(const char *dir, unsigned node, int number);
 
-/* Waits until none of nodes 0..count-1 runs. False: time is over. */
-bool cli_local_wait_gone(const char *dir, unsigned count, unsigned timeout_ms);
-
-/* The same for one node. */
+/* Waits until it runs no more. False: time is over. */
 bool cli_local_wait_one_gone(const char *dir, unsigned node, unsigned timeout_ms);
 
 /* Reports that a process ended right after its start, with the last line of its log. Returns the

@@ -204,14 +204,14 @@ static int use_urls(const struct cli *cli, const char *dir, const char *text)
     return rc != 0 ? cannot_write(cli, dir, rc) : 0;
 }
 
-static int include_settings(const struct cli *cli, const char *dir, size_t node_count)
+static int include_settings(const struct cli *cli, const char *dir, const struct sherd_conf *conf)
 {
     char path[CLI_PATH_SIZE];
     int rc = 0;
 
-    for (unsigned i = 0; i < node_count && rc == 0; i++) {
+    for (unsigned i = 0; i < conf->node_count && rc == 0; i++) {
         cli_place_file(dir, i, "conf", path);
-        if (!cli_text_file_has_line(path, CLI_ETCD_INCLUDE))
+        if (cli_layout_has_node(conf, i) && !cli_text_file_has_line(path, CLI_ETCD_INCLUDE))
             rc = cli_text_file_append(path, CLI_ETCD_INCLUDE "\n");
     }
     return rc != 0 ? cannot_write(cli, dir, rc) : 0;
@@ -221,7 +221,7 @@ int cli_members_add(const struct cli *cli, const struct cli_place *place, const 
                     const volatile sig_atomic_t *is_interrupted)
 {
     struct sherd_conf conf;
-    int code = cli_place_load(cli, place, &conf);
+    int code = cli_layout_load(cli, place, &conf);
 
     if (code != 0) return code;
     if (urls != NULL)
@@ -230,7 +230,7 @@ int cli_members_add(const struct cli *cli, const struct cli_place *place, const 
         code = cli_members_start(cli, place->dir, is_interrupted);
     else
         code = make_members(cli, place, &conf, is_interrupted);
-    if (code == 0) code = include_settings(cli, place->dir, conf.node_count);
+    if (code == 0) code = include_settings(cli, place->dir, &conf);
     sherd_conf_fini(&conf);
     return code;
 }
