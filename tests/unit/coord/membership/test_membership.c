@@ -328,7 +328,9 @@ static void world_init(struct world *w, const struct row *row)
                                              .init = true,
                                              .cluster = CLUSTER};
 
-    *w = (struct world){.row = row, .now_ms = 1000};
+    memset(w, 0, sizeof(*w));
+    w->row = row;
+    w->now_ms = 1000;
     w->map = map_new(row);
     w->next = map_new(row);
     w->held = map_new(row);
@@ -347,15 +349,26 @@ static void world_fini(struct world *w)
     free(w->held);
 }
 
+static struct world the_world; /* too large for a stack */
+
+/* Before the first map. */
+static void world_begin(struct world *w, const struct row *row, uint64_t now_ms)
+{
+    memset(w, 0, sizeof(*w));
+    w->row = row;
+    w->now_ms = now_ms;
+    w->map = map_new(row);
+    w->next = map_new(row);
+}
+
 static void run_row(void **state)
 {
     const struct row *row = *state;
-    struct world w;
 
-    world_init(&w, row);
+    world_init(&the_world, row);
     for (const char *at = row->script; *at;)
-        at = run_verb(&w, at);
-    world_fini(&w);
+        at = run_verb(&the_world, at);
+    world_fini(&the_world);
 }
 
 /* The first map gives every node its share within 10 %, where hashing alone would not. */
@@ -367,17 +380,16 @@ static void test_first_map_is_balanced(void **state)
     for (size_t i = 0; i < LEN(counts); i++) {
         struct row row = {"", 4, 2, counts[i], SHERD_PARTITIONS, ""};
         unsigned held[SHERD_NODES_MAX] = {0}, share = SHERD_PARTITIONS * 6 / counts[i];
-        struct world w;
 
-        world_init(&w, &row);
+        world_init(&the_world, &row);
         for (uint16_t p = 0; p < row.partitions; p++)
             for (uint8_t s = 0; s < 6; s++)
-                held[w.map->partitions[p].node[s]]++;
+                held[the_world.map->partitions[p].node[s]]++;
         for (uint16_t n = 0; n < counts[i]; n++) {
-            assert_int_equal(w.map->nodes[n].weight, 1);
+            assert_int_equal(the_world.map->nodes[n].weight, 1);
             assert_in_range(held[n], share - share / 10 - 1, share + share / 10 + 1);
         }
-        world_fini(&w);
+        world_fini(&the_world);
     }
 }
 
@@ -393,51 +405,52 @@ static bool hear(struct world *w, uint16_t node, uint64_t incarnation, uint64_t 
 static void test_reports_that_do_not_fit(void **state)
 {
     const struct row row = {"", 4, 2, 6, 1, ""};
-    struct world w;
 
     (void)state;
-    world_init(&w, &row);
-    assert_false(hear(&w, 6, 1, CLUSTER, 1));
-    assert_false(hear(&w, UINT16_MAX, 1, CLUSTER, 1));
-    assert_false(hear(&w, 0, 0, 0, 0));
-    assert_false(hear(&w, 0, 1, CLUSTER + 1, 1));
-    assert_false(hear(&w, 0, 1, CLUSTER, 2)); /* newer than the keeper's own */
-    assert_false(hear(&w, 0, 9, 0, 1));       /* a map, but of no cluster */
-    assert_false(hear(&w, 0, 1, 0, 0));       /* delayed: it has said version 1 since */
-    assert_true(hear(&w, 0, 1, CLUSTER, 1));
+    world_init(&the_world, &row);
+    assert_false(hear(&the_world, 6, 1, CLUSTER, 1));
+    assert_false(hear(&the_world, UINT16_MAX, 1, CLUSTER, 1));
+    assert_false(hear(&the_world, 0, 0, 0, 0));
+    assert_false(hear(&the_world, 0, 1, CLUSTER + 1, 1));
+    assert_false(hear(&the_world, 0, 1, CLUSTER, 2)); /* newer than the keeper's own */
+    assert_false(hear(&the_world, 0, 9, 0, 1));       /* a map, but of no cluster */
+    assert_false(hear(&the_world, 0, 1, 0, 0));       /* delayed: it has said version 1 since */
+    assert_true(hear(&the_world, 0, 1, CLUSTER, 1));
 
-    assert_true(hear(&w, 0, 99, 0, 0)); /* a new life: what the old one said arrives late */
-    assert_false(hear(&w, 0, 1, CLUSTER, 1));
-    assert_int_equal(w.m.members[0].incarnation, 99);
-    assert_true(hear(&w, 0, 100, 0, 0));
-    assert_false(hear(&w, 0, 1, CLUSTER, 1)); /* ... and later still */
-    world_fini(&w);
+    assert_true(hear(&the_world, 0, 99, 0, 0)); /* a new life: what the old one said arrives late */
+    assert_false(hear(&the_world, 0, 1, CLUSTER, 1));
+    assert_int_equal(the_world.m.members[0].incarnation, 99);
+    assert_true(hear(&the_world, 0, 100, 0, 0));
+    assert_false(hear(&the_world, 0, 1, CLUSTER, 1)); /* ... and later still */
+    world_fini(&the_world);
 }
 
 static void test_no_first_map_until_all_are_heard(void **state)
 {
     const struct row row = {"", 4, 2, 6, 1, ""};
     struct sherd_membership_config config = {.vacate_after_ms = VACATE_MS, .cluster = CLUSTER};
-    struct world w = {.row = &row, .now_ms = 5, .map = map_new(&row), .next = map_new(&row)};
 
     (void)state;
-    sherd_membership_init(&w.m, &config, w.map, w.next);
+    world_begin(&the_world, &row, 5);
+    sherd_membership_init(&the_world.m, &config, the_world.map, the_world.next);
     for (uint16_t i = 0; i < 6; i++)
-        assert_true(hear(&w, i, i + 1u, 0, 0));
-    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), 0); /* not told to make one */
+        assert_true(hear(&the_world, i, i + 1u, 0, 0));
+    assert_int_equal(sherd_membership_step(&the_world.m, the_world.now_ms),
+                     0); /* not told to make one */
 
     config.init = true;
-    sherd_membership_init(&w.m, &config, w.map, w.next);
+    sherd_membership_init(&the_world.m, &config, the_world.map, the_world.next);
     for (uint16_t i = 0; i < 6; i++) {
-        assert_int_equal(sherd_membership_step(&w.m, w.now_ms), 0);
-        assert_true(hear(&w, i, i + 1u, 0, 0));
+        assert_int_equal(sherd_membership_step(&the_world.m, the_world.now_ms), 0);
+        assert_true(hear(&the_world, i, i + 1u, 0, 0));
     }
-    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_PUBLISH);
-    assert_int_equal(w.next->cluster, CLUSTER);
-    assert_int_equal(w.next->version, 1);
-    assert_int_equal(w.next->live, 0);
-    assert_int_equal(w.map->version, 0); /* until it is durable */
-    world_fini(&w);
+    assert_int_equal(sherd_membership_step(&the_world.m, the_world.now_ms),
+                     SHERD_MEMBERSHIP_PUBLISH);
+    assert_int_equal(the_world.next->cluster, CLUSTER);
+    assert_int_equal(the_world.next->version, 1);
+    assert_int_equal(the_world.next->live, 0);
+    assert_int_equal(the_world.map->version, 0); /* until it is durable */
+    world_fini(&the_world);
 }
 
 /* Nodes of weight 0 carry no slots: the others must be enough. */
@@ -449,17 +462,17 @@ static void test_weight_0_holds_nothing(void **state)
     (void)state;
     for (uint16_t nodes = 6; nodes <= 7; nodes++) {
         const struct row row = {"", 4, 2, nodes, 1, ""};
-        struct world w = {.row = &row, .map = map_new(&row), .next = map_new(&row)};
 
-        w.map->nodes[3].weight = 0;
-        sherd_membership_init(&w.m, &config, w.map, w.next);
+        world_begin(&the_world, &row, 0);
+        the_world.map->nodes[3].weight = 0;
+        sherd_membership_init(&the_world.m, &config, the_world.map, the_world.next);
         for (uint16_t i = 0; i < nodes; i++) /* time 0 is a time like any other */
-            assert_true(hear(&w, i, i + 1u, 0, 0) && w.m.members[i].heard_ms != 0);
-        assert_int_equal(sherd_membership_step(&w.m, w.now_ms),
+            assert_true(hear(&the_world, i, i + 1u, 0, 0) && the_world.m.members[i].heard_ms != 0);
+        assert_int_equal(sherd_membership_step(&the_world.m, the_world.now_ms),
                          nodes == 6 ? 0 : SHERD_MEMBERSHIP_PUBLISH);
         for (uint8_t slot = 0; nodes == 7 && slot < 6; slot++)
-            assert_int_not_equal(w.next->partitions[0].node[slot], 3);
-        world_fini(&w);
+            assert_int_not_equal(the_world.next->partitions[0].node[slot], 3);
+        world_fini(&the_world);
     }
 }
 
@@ -468,16 +481,15 @@ static void test_changed_nodes_are_published(void **state)
     const struct row row = {"", 4, 2, 6, 1, ""};
     struct sherd_membership_config config = {
         .vacate_after_ms = VACATE_MS, .republish = true, .cluster = CLUSTER};
-    struct world w;
 
     (void)state;
-    world_init(&w, &row);
-    sherd_membership_init(&w.m, &config, w.map, w.next);
-    expect(&w, SHERD_MEMBERSHIP_PUBLISH, "republish");
-    assert_int_equal(w.map->live, 2);
-    assert_int_equal(w.map->partitions[0].epoch, 1);
-    expect(&w, 0, "republish");
-    world_fini(&w);
+    world_init(&the_world, &row);
+    sherd_membership_init(&the_world.m, &config, the_world.map, the_world.next);
+    expect(&the_world, SHERD_MEMBERSHIP_PUBLISH, "republish");
+    assert_int_equal(the_world.map->live, 2);
+    assert_int_equal(the_world.map->partitions[0].epoch, 1);
+    expect(&the_world, 0, "republish");
+    world_fini(&the_world);
 }
 
 int main(void)
