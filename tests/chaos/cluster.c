@@ -394,7 +394,8 @@ static void look(struct chaos *c, struct cluster *cluster)
         const struct cluster_node_stats *s = &stats[i];
         if (s->map_version > 0) witnesses[i] = ask_witness(cluster, i);
         heard = heard && witnesses[i].has_heard;
-        bool votes = s->voting == c->partitions && s->live == version && version > 0;
+        bool votes =
+            s->voting >= c->partitions && s->learning == 0 && s->live == version && version > 0;
         weak += !votes;
         clean = clean && votes && s->learning + s->sealing + s->unclean + s->lost == 0 &&
                 s->rescan + s->backlog == 0;

@@ -28,12 +28,14 @@ struct chaos {
     uint64_t seed, began_us;
     bool durable; /* servers keep their state on disk */
     bool has_keys;
+    bool has_moves; /* the second namespace has a data shard fewer, and its slots move (mover.h) */
     char conf[CHAOS_PATH_SIZE], node_confs[NET_HOSTS_MAX][CHAOS_PATH_SIZE];
     char member_folders[NET_HOSTS_MAX][CHAOS_PATH_SIZE]; /* with keys: where etcd.yaml is */
     char worker_credential[CHAOS_PATH_SIZE];             /* "": none */
     unsigned k, m, nodes, hosts;                         /* `hosts` counts servers and clients */
     unsigned members; /* of etcd, on the hosts after those; 0: the lease is in a folder */
-    unsigned vacate_after_ms, partitions;
+    unsigned vacate_after_ms;
+    unsigned partitions; /* of which every node has a slot */
     struct net net;
     struct proxy proxy;
     struct worker_control *control;

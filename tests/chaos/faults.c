@@ -75,8 +75,8 @@ static bool begin_kill(struct faults *f, struct fault *x, struct dice *d, uint32
 static bool begin_kill_keeper(struct faults *f, struct fault *x, struct dice *d, uint32_t *ms)
 {
     struct chaos *c = f->chaos;
-    bool may_lose_state =
-        c->clean_us + ALLOWANCE_FRESH_US > test_now_us() && chaos_are_up(c, all_members(c));
+    bool may_lose_state = !c->has_moves && c->clean_us + ALLOWANCE_FRESH_US > test_now_us() &&
+                          chaos_are_up(c, all_members(c));
     bool keeps = c->durable && roll(d, 3) > 0;
 
     if (!keepers_aim(&f->allowance, x, d, ms)) return false;
@@ -160,8 +160,11 @@ static void start_nodes(struct faults *f, uint32_t set)
     chaos_say(c, "node %s started", show_hosts(set));
 }
 
-/* Enough nodes are there to lose, and k voters acknowledge no write. */
-static bool can_return(const struct chaos *c) { return c->durable && c->m >= 2 && c->k >= c->m; }
+/* Enough nodes are there to lose, none is a spare, and k voters acknowledge no write. */
+static bool can_return(const struct chaos *c)
+{
+    return c->durable && !c->has_moves && c->m >= 2 && c->k >= c->m;
+}
 
 static void wait_checking(struct chaos *c, uint32_t ms)
 {

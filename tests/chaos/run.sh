@@ -3,13 +3,15 @@
 # links, wrong clocks; the history of all operations must be linearizable.
 #
 #   tests/chaos/run.sh [--minutes N] [--seed N] [--code K+M] [--nodes N] [--store memory|lmdb]
-#                [--tellers N] [--security none|keys] [--lease folder|etcd] [--capture FILE]
+#                [--tellers N] [--security none|keys] [--lease folder|etcd] [--moves no|yes]
+#                [--capture FILE]
 #
 # N threads (1) of each of the three clients move money in transactions: the sum must stay, and there
 # must be one order of all.
 # With --store lmdb killed servers mostly come back with their state, also all at once.
 # With --lease etcd, three members of etcd hold the keeper's lease and state, and suffer faults too.
 # With --security keys, `sherd cluster init` sets the cluster up, on etcd.
+# With --moves yes, the weights of the nodes keep changing, and the slots of one namespace move.
 # --capture records all traffic.
 # Builds what it needs in build/dev (with sanitizers and test hooks), or uses $SHERD_BUILD as it is.
 # Exit code 0; 1: something is wrong, the folder that is printed has all there is to know;

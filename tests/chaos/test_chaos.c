@@ -18,6 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "coord/base/limits.h"
 #include "coord/map/map.h"
 #include "tests/chaos/cache.h"
 #include "tests/chaos/events.h"
@@ -25,6 +26,7 @@
 #include "tests/chaos/history.h"
 #include "tests/chaos/keepers.h"
 #include "tests/chaos/members.h"
+#include "tests/chaos/mover.h"
 #include "tests/chaos/setup.h"
 #include "tests/cluster/harness/bank.h"
 #include "tests/cluster/harness/watcher.h"
@@ -44,6 +46,7 @@ enum {
 static const double MINUTES_MIN = 0.02, MINUTES_MAX = 1440;
 static struct chaos chaos;
 static struct faults faults;
+static struct mover mover = {.chaos = &chaos};
 static double minutes = 0.2;
 static unsigned tellers = 1;
 static struct watcher *watcher;  /* of all keys of `default` */
@@ -57,7 +60,7 @@ static void usage(int code)
     fprintf(code == 0 ? stdout : stderr,
             "usage: tests/chaos/run.sh [--minutes N] [--seed N] [--code K+M] [--nodes N] "
             "[--store memory|lmdb] [--tellers N] [--security none|keys] [--lease folder|etcd] "
-            "[--capture FILE]\n");
+            "[--moves no|yes] [--capture FILE]\n");
     exit(code);
 }
 
@@ -105,6 +108,12 @@ static bool parse_lease(const char *text)
     return chaos.members > 0 || strcmp(text, "folder") == 0;
 }
 
+static bool parse_moves(const char *text)
+{
+    chaos.has_moves = strcmp(text, "yes") == 0;
+    return chaos.has_moves || strcmp(text, "no") == 0;
+}
+
 static bool parse_option(const char *name, const char *value)
 {
     uint64_t number = 0;
@@ -116,6 +125,7 @@ static bool parse_option(const char *name, const char *value)
     if (strcmp(name, "--store") == 0) return parse_store(value);
     if (strcmp(name, "--security") == 0) return parse_security(value);
     if (strcmp(name, "--lease") == 0) return parse_lease(value);
+    if (strcmp(name, "--moves") == 0) return parse_moves(value);
     if (strcmp(name, "--capture") == 0) return *(capture_path = value) != '\0';
     is_number = parse_number(value, &number);
     if (strcmp(name, "--tellers") == 0) {
@@ -136,7 +146,8 @@ static void parse(int argc, char **argv)
     if (chaos.has_keys) chaos.members = MEMBERS_COUNT;
     if (chaos.nodes == 0) chaos.nodes = chaos.k + chaos.m;
     /* One shard on each node is checked at the end; and a node is lost again and again. */
-    if (chaos.nodes != chaos.k + chaos.m || chaos.nodes < 3 || chaos.m < 1 || chaos.k < 1 ||
+    if (chaos.nodes != chaos.k + chaos.m || chaos.nodes < 3 || chaos.m < 1 ||
+        chaos.k < 1U + chaos.has_moves ||
         chaos.nodes + CHAOS_WORKERS + chaos.members > NET_HOSTS_MAX)
         usage(2);
 }
@@ -160,9 +171,9 @@ static void keep_folder(void)
         printf("logs and history are lost: %s: %s\n", place, strerror(errno));
     printf(
         "again: tests/chaos/run.sh --minutes %g --seed %llu --code %u+%u --store %s --tellers %u "
-        "--security %s --lease %s\n",
+        "--security %s --lease %s --moves %s\n",
         minutes, (unsigned long long)chaos.seed, chaos.k, chaos.m, store_name(), tellers,
-        chaos.has_keys ? "keys" : "none", lease_name());
+        chaos.has_keys ? "keys" : "none", lease_name(), chaos.has_moves ? "yes" : "no");
     fflush(stdout);
 }
 
@@ -180,6 +191,7 @@ static void make_namespace(void)
     struct sherd_cluster_info info;
 
     if (sherd_open(&options, &client, error, sizeof(error)) < 0) test_fail("%s", error);
+    if (chaos.has_moves) ns.k--;
     if (sherd_ns_create(client, &ns, &outcome) < 0 || outcome != SHERD_OK)
         test_fail("no second namespace: %s", sherd_outcome_name(outcome));
     chaos.control->has_cache = chaos.durable; /* by default it is in the memory tier */
@@ -187,7 +199,22 @@ static void make_namespace(void)
         test_fail("no cache: %s", sherd_outcome_name(outcome));
     if (sherd_cluster_describe(client, &outcome, &info) < 0 || outcome != SHERD_OK)
         test_fail("no map: %s", sherd_outcome_name(outcome));
-    chaos.partitions = info.partitions; /* of all */
+    chaos.partitions = info.partitions;
+    if (chaos.has_moves) chaos.partitions -= SHERD_NAMESPACE_PARTITIONS;
+    sherd_close(client);
+}
+
+/* The last checks expect a slot of every partition on every node. */
+static void drop_moving_namespace(void)
+{
+    struct sherd_options options = {.conf = chaos.conf, .timeout_ms = START_MS};
+    enum sherd_outcome outcome = SHERD_OK;
+    struct sherd_client *client = NULL;
+    char error[256] = "";
+
+    if (sherd_open(&options, &client, error, sizeof(error)) < 0) test_fail("%s", error);
+    if (sherd_ns_drop(client, EVENTS_NAMESPACE, &outcome) < 0 || outcome != SHERD_OK)
+        test_fail("the second namespace is not dropped: %s", sherd_outcome_name(outcome));
     sherd_close(client);
 }
 
@@ -219,6 +246,7 @@ static void start_all(void)
               chaos.nodes, chaos.k, chaos.m, chaos.partitions, chaos.vacate_after_ms,
               (double)ms / 1000);
     chaos.control->min_shards = chaos.k + (chaos.m >= 2);
+    chaos.control->second_min_shards = chaos.control->min_shards - chaos.has_moves;
     chaos.control->began_us = test_now_us();
     chaos.control->think_us = minutes > LONG_MINUTES ? 120000 : 30000;
     for (unsigned i = 0; i < CHAOS_WORKERS; i++)
@@ -229,12 +257,14 @@ static void start_all(void)
 static void run_faults(uint64_t until_us)
 {
     faults_begin(&faults);
+    if (chaos.has_moves) mover_start(&mover);
     while (test_now_us() < until_us) {
         faults_turn(&faults);
         test_pause_ms(TURN_MS);
     }
     chaos_say(&chaos, "everything is mended");
     faults_heal(&faults);
+    if (chaos.has_moves) mover_stop(&mover);
     for (unsigned i = chaos.nodes; i < chaos.hosts; i++)
         chaos_end(&chaos, i);
 }
@@ -316,11 +346,22 @@ static bool has_keeper(void *since_us)
     return chaos.heard_us > *(uint64_t *)since_us && chaos.keeper_us > *(uint64_t *)since_us;
 }
 
+static bool is_clean(void *since_us) { return chaos.clean_us > *(uint64_t *)since_us; }
+
+/* Returns how long it took, in ms. The bound is one of the product, whatever the build. */
+static uint64_t wait_healthy(struct cluster *cluster)
+{
+    uint64_t began_us = test_now_us();
+
+    if (!chaos.has_moves) return cluster_wait_healthy(cluster, HEALTHY_MS / test_patience());
+    if (!test_wait(is_clean, &began_us, HEALTHY_MS)) test_fail("the cluster does not become clean");
+    return (test_now_us() - began_us) / 1000;
+}
+
 static void end_all(void)
 {
     struct cluster cluster = chaos_cluster(&chaos);
-    /* The bound is one of the product, whatever the build. */
-    uint64_t ms = cluster_wait_healthy(&cluster, HEALTHY_MS / test_patience());
+    uint64_t ms = wait_healthy(&cluster);
 
     chaos_say(&chaos, "healthy %.1f s after the last fault", (double)ms / 1000);
     if (!test_wait(has_keeper, &(uint64_t){test_now_us()}, HEALTHY_MS))
@@ -329,6 +370,7 @@ static void end_all(void)
     if (chaos.durable && chaos.control->cache_hits == 0) test_fail("the cache never had a hit");
     if (tellers > 0) judge_bank(&cluster);
     judge_watcher(&cluster);
+    if (chaos.has_moves) drop_moving_namespace();
     cluster_expect_quiet_in(&cluster, RECORDS_MS);
     sherd_close(cluster.client);
     chaos_unwatch(&chaos);

@@ -195,10 +195,11 @@ static void expect_redundancy(const struct slot *s)
 {
     const struct worker_control *control = s->thread->worker->control;
     const struct sherd_op *op = &s->op;
+    unsigned min_shards =
+        events_namespace(s->key) ? control->second_min_shards : control->min_shards;
 
     if (op->kind == SHERD_OP_GET || op->outcome != SHERD_OK) return;
-    if (!control->lacks_redundancy &&
-        (op->shards_held == 0 || op->shards_held >= control->min_shards))
+    if (!control->lacks_redundancy && (op->shards_held == 0 || op->shards_held >= min_shards))
         return;
     fprintf(stderr, "%s was acknowledged with %u shards\n", s->key, op->shards_held);
     exit(1);

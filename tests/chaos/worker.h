@@ -20,13 +20,14 @@ enum {
 
 /* Shared by all, in a file. */
 struct worker_control {
-    atomic_bool pause;               /* begin nothing new */
-    _Atomic int busy[NET_HOSTS_MAX]; /* operations in progress, by host */
-    _Atomic uint64_t began_us;       /* names of keys count from here */
-    _Atomic uint32_t think_us;       /* longest pause between operations */
-    _Atomic uint32_t tellers;        /* threads of each that work in transactions (teller.h) */
-    _Atomic uint32_t min_shards;     /* no write may be acknowledged with fewer */
-    atomic_bool has_cache;           /* each has a thread that uses it (cache.h) */
+    atomic_bool pause;                  /* begin nothing new */
+    _Atomic int busy[NET_HOSTS_MAX];    /* operations in progress, by host */
+    _Atomic uint64_t began_us;          /* names of keys count from here */
+    _Atomic uint32_t think_us;          /* longest pause between operations */
+    _Atomic uint32_t tellers;           /* threads of each that work in transactions (teller.h) */
+    _Atomic uint32_t min_shards;        /* no write may be acknowledged with fewer */
+    _Atomic uint32_t second_min_shards; /* likewise, in EVENTS_NAMESPACE */
+    atomic_bool has_cache;              /* each has a thread that uses it (cache.h) */
     _Atomic uint64_t cache_hits;
     atomic_bool lacks_redundancy;       /* fewer nodes than that are up */
     _Atomic uint64_t stepping_until_us; /* the servers' clocks leapt, so CLOCK is excused */

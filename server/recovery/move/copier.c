@@ -130,7 +130,8 @@ uint32_t sherd_copier_turn(struct sherd_copier *copier, struct sherd_sealed *sea
 {
     uint32_t count = 0;
 
-    if (sealed->map && sealed->map->version != copier->map_version) follow_map(copier, sealed, t);
+    if (!sealed->map) return UINT32_MAX;
+    if (sealed->map->version != copier->map_version) follow_map(copier, sealed, t);
     for (const struct sherd_copier_item *item = copier->first; item; item = item->next)
         count++;
     atomic_store(&t->progress->moves, count);
