@@ -7,6 +7,7 @@
 /* cluster.c */
 extern const struct cli_command cli_cluster_up, cli_cluster_down, cli_cluster_list;
 extern const struct cli_command cli_cluster_kill, cli_cluster_start, cli_cluster_wipe;
+extern const struct cli_command cli_cluster_add, cli_cluster_stop;
 /* init.c */
 extern const struct cli_command cli_cluster_init;
 /* writes.c */
