@@ -75,6 +75,18 @@ size_t cli_space_sum(const struct cli_health *h, const struct cli_session *s,
     return shown;
 }
 
+uint64_t cli_space_of_slots(const struct cli_space *spaces, size_t count, const char *name,
+                            uint64_t slots)
+{
+    for (const struct cli_space *space = spaces; space < spaces + count; space++) {
+        uint64_t data_slots = (uint64_t)space->ns.partitions * space->ns.k;
+
+        if (data_slots != 0 && strcmp(space->ns.name, name) == 0)
+            return scale(space->stored_bytes, slots, data_slots);
+    }
+    return 0;
+}
+
 uint64_t cli_space_quota_percent(const struct cli_space *space)
 {
     return space->ns.quota_bytes != 0 ? scale(space->stored_bytes, 100, space->ns.quota_bytes) : 0;

@@ -21,6 +21,10 @@ struct cli_space {
 size_t cli_space_sum(const struct cli_health *h, const struct cli_session *s,
                      struct cli_space out[SHERD_NS_MAX]);
 
+/* About how many bytes so many slots of the namespace hold; 0 if `spaces` does not have it. */
+uint64_t cli_space_of_slots(const struct cli_space *spaces, size_t count, const char *name,
+                            uint64_t slots);
+
 /* How much of its quota the namespace uses; 0 if it has none. */
 uint64_t cli_space_quota_percent(const struct cli_space *space);
 
