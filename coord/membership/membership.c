@@ -7,6 +7,7 @@
 #include "coord/membership/move.h"
 #include "coord/membership/namespaces.h"
 #include "coord/membership/newcomer.h"
+#include "coord/membership/nodes.h"
 #include "coord/membership/seal.h"
 #include "coord/membership/succession.h"
 #include "coord/membership/takeover.h"
@@ -256,9 +257,9 @@ enum sherd_reason sherd_membership_configure(struct sherd_membership *m,
         return SHERD_REASON_BAD;
     if (m->map->version == 0 || sherd_takeover_is_under_way(m) || m->has_setting)
         return SHERD_REASON_SEALING;
-    if (is_for_node && c->node >= m->map->node_count) return SHERD_REASON_MISSING;
+    if (is_for_node && !sherd_map_has_node(m->map, c->node)) return SHERD_REASON_MISSING;
     if (c->setting == SHERD_SETTING_REPLICATION_FACTOR && !c->unsets &&
-        c->value > m->map->node_count)
+        c->value > sherd_map_count_nodes(m->map))
         return SHERD_REASON_NODES;
     m->setting = *c;
     m->has_setting = true;

@@ -4,6 +4,7 @@
 #include <sherd/backup.h>
 #include <sherd/config.h>
 #include <sherd/keeper.h>
+#include <sherd/nodes.h>
 #include <sherd/users.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -386,6 +387,50 @@ bool sherd_node_describe(const struct sherd_client *c, uint16_t node, struct she
     *out = (struct sherd_node_info){0};
     snprintf(out->endpoint, sizeof(out->endpoint), "tcp://127.0.0.1:%u", 7400U + node);
     return true;
+}
+
+bool sherd_member_describe(const struct sherd_client *c, uint16_t node,
+                           struct sherd_member_info *out)
+{
+    struct sherd_node_info info;
+
+    if (!sherd_node_describe(c, node, &info)) return false;
+    *out = (struct sherd_member_info){.weight = 1, .has_started = true};
+    memcpy(out->endpoint, info.endpoint, sizeof(out->endpoint));
+    return true;
+}
+
+bool sherd_member_is_removed(const struct sherd_client *c, uint16_t node)
+{
+    SHERD_ASSERT(c != NULL);
+    (void)node;
+    return false;
+}
+
+int sherd_member_drain(struct sherd_client *c, uint16_t node, struct sherd_member_result *out)
+{
+    SHERD_ASSERT(c != NULL && node < SHERD_NODES_MAX);
+    *out = (struct sherd_member_result){.outcome = cli_world_outcome(), .node = node};
+    return 0;
+}
+
+int sherd_member_remove(struct sherd_client *c, uint16_t node, struct sherd_member_result *out)
+{
+    return sherd_member_drain(c, node, out);
+}
+
+int sherd_member_set(struct sherd_client *c, uint16_t node, const struct sherd_member_spec *spec,
+                     struct sherd_member_result *out)
+{
+    SHERD_ASSERT(spec->weight <= 1000);
+    return sherd_member_drain(c, node, out);
+}
+
+int sherd_member_add(struct sherd_client *c, const struct sherd_member_spec *spec,
+                     struct sherd_member_result *out)
+{
+    SHERD_ASSERT(spec->endpoint != NULL);
+    return sherd_member_set(c, 0, spec, out);
 }
 
 int sherd_node_recover(struct sherd_client *c, uint16_t node, enum sherd_outcome *outcome)
