@@ -216,6 +216,7 @@ void sherd_samples_of_keeper(struct sherd_metrics *m, const json_t *stats)
         add(m, SHERD_METRIC_KEEPER_PARTITIONS_IN, SHERD_LABELS(states[i].state),
             at(stats, states[i].path));
     add(m, SHERD_METRIC_KEEPER_PARTITIONS, NULL, at(stats, "partitions.total"));
+    add(m, SHERD_METRIC_KEEPER_MOVES, NULL, at(stats, "rebalance.remaining"));
     sherd_metrics_add(m, SHERD_METRIC_KEEPER_FAULT, NULL, at(stats, "fault") != NULL);
     sherd_metrics_add(m, SHERD_METRIC_KEEPER_CANDIDATES, NULL,
                       json_array_size(at(stats, "candidates")));

@@ -92,6 +92,13 @@ static bool can_mark_out(const struct sherd_partition *p, const struct holders *
     return suffices(p, h->left);
 }
 
+static void note_fate(enum sherd_fate fate, enum sherd_fate *worst, uint16_t *count)
+{
+    if (fate == SHERD_FATE_WORKS || fate < *worst) return;
+    *count = fate == *worst ? (uint16_t)(*count + 1) : 1;
+    *worst = fate;
+}
+
 static void judge_partition(const struct scene *s, const struct sherd_namespace *ns,
                             const struct sherd_partition *p, struct sherd_whatif_ns *out)
 {
@@ -106,10 +113,8 @@ static void judge_partition(const struct scene *s, const struct sherd_namespace 
         later = voters >= sherd_namespace_min_shards(ns) ? SHERD_FATE_WORKS : SHERD_FATE_READ_ONLY;
         rebuilt = MAX(rebuilt, MIN(sherd_slots_count(h.chosen), h.spares));
     }
-    out->at_once = MAX(out->at_once, at_once);
-    out->later = MAX(out->later, later);
-    if (at_once != SHERD_FATE_WORKS) out->failing_at_once++;
-    if (later != SHERD_FATE_WORKS) out->failing_later++;
+    note_fate(at_once, &out->at_once, &out->failing_at_once);
+    note_fate(later, &out->later, &out->failing_later);
     if (at_once != SHERD_FATE_LOST) out->rebuilt_slots += rebuilt;
 }
 

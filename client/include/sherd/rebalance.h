@@ -3,9 +3,9 @@
  *
  * A slot is one node's part of one partition. Keys are spread evenly over the partitions, so the
  * slots of a namespace are about equally large: "voter" in the "namespaces" of sherd_node_stats()
- * has the slots and bytes of a node. All functions wait like sherd_run(), and return 0 or a negative
- * errno. Those that only look ask every node, and take one that does not answer within the client's
- * timeout to be down. They need no keeper. */
+ * has the slots and bytes of a node. All functions wait like sherd_run(), and return 0 or a
+ * negative errno. Those that only look ask every node, and take one that does not answer within the
+ * client's timeout to be down. They need no keeper. */
 #ifndef SHERD_REBALANCE_H
 #define SHERD_REBALANCE_H
 
@@ -57,7 +57,7 @@ struct sherd_whatif_ns {
     char name[SHERD_NS_NAME_SIZE];
     enum sherd_fate at_once, later; /* of its worst partition; later: once the keeper has acted */
     uint16_t partitions;
-    uint16_t failing_at_once, failing_later; /* partitions that do not fully work */
+    uint16_t failing_at_once, failing_later; /* partitions with that fate; 0 if all work */
     uint32_t rebuilt_slots; /* on other nodes, or on the chosen ones when they are back */
 };
 

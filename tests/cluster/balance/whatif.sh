@@ -80,8 +80,7 @@ observe() {
 }
 
 has_lost_data() {
-    sherd ns show "$1" --json | grep -q '"lost":[1-9]' && return
-    sherd -n "$1" verify values --json --timeout 700 2>/dev/null | grep -q NOT_FOUND
+    sherd -n "$1" verify values --json --timeout 700 | grep -qE '"outcome":"(LOST|NOT_FOUND)"'
 }
 
 try() {
