@@ -44,6 +44,9 @@ extern const struct cli_command cli_node_list, cli_node_add, cli_node_set;
 extern const struct cli_command cli_node_drain, cli_node_remove;
 /* config.c */
 extern const struct cli_command cli_config_list, cli_config_get, cli_config_set, cli_config_unset;
+/* rebalance.c, whatif.c */
+extern const struct cli_command cli_rebalance_status, cli_rebalance_pause, cli_rebalance_resume;
+extern const struct cli_command cli_whatif_stop, cli_whatif_lose;
 /* completion.c */
 extern const struct cli_command cli_completion;
 

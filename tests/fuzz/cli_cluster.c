@@ -5,6 +5,7 @@
 #include <sherd/config.h>
 #include <sherd/keeper.h>
 #include <sherd/nodes.h>
+#include <sherd/rebalance.h>
 #include <sherd/users.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -484,6 +485,40 @@ bool sherd_config_check(uint16_t node, const char *name, const char *value, char
     (void)node;
     (void)snprintf(why, why_size, "'%.60s' cannot be set to that", name);
     return id < SHERD_SETTINGS && (!value || sherd_setting_parse(id, value, &number) == 0);
+}
+
+int sherd_rebalance_status(struct sherd_client *c, enum sherd_outcome *outcome,
+                           struct sherd_rebalance *out)
+{
+    SHERD_ASSERT(c != NULL);
+    *outcome = cli_world_outcome();
+    *out = (struct sherd_rebalance){.is_paused = true, /* which ends --watch */
+                                    .remaining = cli_world_byte(),
+                                    .namespace_count = 1,
+                                    .namespaces = {{.name = "default", .remaining = 1}}};
+    return 0;
+}
+
+int sherd_rebalance_pause(struct sherd_client *c, bool is_paused, enum sherd_outcome *outcome)
+{
+    (void)is_paused;
+    SHERD_ASSERT(c != NULL);
+    *outcome = cli_world_outcome();
+    return 0;
+}
+
+int sherd_whatif(struct sherd_client *c, const struct sherd_whatif *question,
+                 enum sherd_outcome *outcome, struct sherd_whatif_result *out)
+{
+    enum sherd_fate fate = (enum sherd_fate)(cli_world_byte() % (SHERD_FATE_LOST + 1));
+
+    SHERD_ASSERT(c != NULL && question != NULL);
+    *outcome = cli_world_outcome();
+    *out = (struct sherd_whatif_result){
+        .is_safe = fate == SHERD_FATE_WORKS,
+        .namespace_count = 1,
+        .namespaces = {{.name = "default", .at_once = fate, .later = fate}}};
+    return 0;
 }
 
 int sherd_config_set(struct sherd_client *c, uint16_t node, const char *name, const char *value,
