@@ -366,6 +366,16 @@ static bool load_node(const struct cli_place *place, unsigned node, struct sherd
     return false;
 }
 
+static unsigned count_founders(const char *dir, const struct sherd_conf *conf)
+{
+    char endpoint[SHERD_ENDPOINT_BYTES_MAX];
+    unsigned count = 0;
+
+    while (count < conf->node_count && !cli_layout_find_added(dir, count, endpoint))
+        count++;
+    return count;
+}
+
 unsigned cli_layout_metrics_port(const struct cli_place *place, unsigned node)
 {
     struct sherd_conf conf;
@@ -374,7 +384,7 @@ unsigned cli_layout_metrics_port(const struct cli_place *place, unsigned node)
     if (!load_node(place, is_gateway ? 0 : node, &conf)) return 0;
 
     unsigned port = conf.metrics.port;
-    if (port != 0 && is_gateway) port += (unsigned)conf.node_count;
+    if (port != 0 && is_gateway) port += count_founders(place->dir, &conf);
     sherd_conf_fini(&conf);
     return port;
 }
@@ -525,6 +535,24 @@ static void print_added(FILE *file, FILE *model, const char *dir, const struct c
     if (node->metrics_port != 0) fprintf(file, "metrics_port = %u\n", node->metrics_port);
 }
 
+/* Clients take their seeds from that list, and its first nodes may all be removed. The keeper does
+ * not apply it once a node was added. It can have no gaps. */
+static int list_as_seed(const struct cli *cli, const struct cli_place *place,
+                        const struct cli_added_node *node)
+{
+    char line[SHERD_ENDPOINT_BYTES_MAX + 32];
+    struct sherd_conf conf;
+    int code = cli_place_load(cli, place, &conf);
+
+    if (code != 0) return code;
+    snprintf(line, sizeof(line), "node %u { endpoint = \"%s\" }\n", node->id, node->endpoint);
+
+    int rc = node->id == conf.node_count ? cli_text_file_append(place->conf, line) : 0;
+    sherd_conf_fini(&conf);
+    if (rc == 0) return 0;
+    return cli_fail(cli, CLI_ENVIRONMENT, "cannot write %s: %s", place->conf, strerror(-rc));
+}
+
 int cli_layout_add(const struct cli *cli, const struct cli_place *place, unsigned model,
                    const struct cli_added_node *node)
 {
@@ -542,7 +570,8 @@ int cli_layout_add(const struct cli *cli, const struct cli_place *place, unsigne
     remove_node(place->dir, node->id);
     cli_place_file(place->dir, node->id, "conf", path);
     if (rc == 0) rc = cli_text_file_end(&file, path);
-    return rc == 0 ? 0 : cli_fail(cli, CLI_ENVIRONMENT, "cannot write %s: %s", path, strerror(-rc));
+    if (rc == 0) return list_as_seed(cli, place, node);
+    return cli_fail(cli, CLI_ENVIRONMENT, "cannot write %s: %s", path, strerror(-rc));
 }
 
 bool cli_layout_find_added(const char *dir, unsigned node, char out[SHERD_ENDPOINT_BYTES_MAX])

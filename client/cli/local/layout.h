@@ -31,7 +31,7 @@ int cli_layout_check_port_of(const struct cli *cli, const struct sherd_conf *con
 /* Makes the folder and writes cluster.conf and node-N.conf. 0, or an exit code. */
 int cli_layout_write(const struct cli *cli, const struct cli_place *place);
 
-/* A node of `cluster add`. It is not in cluster.conf, and its own file names its endpoint. */
+/* A node of `cluster add`. Its server joins, at the endpoint that its own file names. */
 struct cli_added_node {
     uint16_t id;
     char endpoint[SHERD_ENDPOINT_BYTES_MAX];
@@ -46,7 +46,7 @@ int cli_layout_add(const struct cli *cli, const struct cli_place *place, unsigne
 /* Whether a node is such a one; `out` then has its endpoint. */
 bool cli_layout_find_added(const char *dir, unsigned node, char out[SHERD_ENDPOINT_BYTES_MAX]);
 
-/* Like cli_place_load(), and the added nodes are among the nodes. */
+/* Like cli_place_load(), and all added nodes are among the nodes. */
 int cli_layout_load(const struct cli *cli, const struct cli_place *place, struct sherd_conf *out);
 
 /* The ids may have gaps there, for nodes that were added in another way. */

@@ -18,7 +18,7 @@ const char *cli_local_state_of(pid_t pid);
 /* What a server does if the keeper's folder or etcd has no map. */
 enum cli_without_map { CLI_WAIT_FOR_MAP, CLI_MAKE_MAP, CLI_RECOVER_MAP };
 
-/* What a server needs that is not in cluster.conf. */
+/* What the server of an added node needs. */
 struct cli_local_join {
     char endpoint[SHERD_ENDPOINT_BYTES_MAX];
     char seeds[SHERD_NODES_MAX * SHERD_ENDPOINT_BYTES_MAX];

@@ -1,8 +1,8 @@
 /* servers.h - which servers a local cluster has, and their start and stop.
  *
- * cluster.conf lists the nodes that `cluster up` made. A node of `cluster add` has only its own
- * file (layout.h), and joins. A node that the cluster map calls removed is never started, and
- * DIR/node-N.removed remembers that while no server can be asked.
+ * They are those of `cluster up`, and those of `cluster add`, which join (layout.h). A node that
+ * the cluster map calls removed is never started, and DIR/node-N.removed remembers that while no
+ * server can be asked.
  *
  * The functions that return an int return 0, or an exit code after a report. */
 #ifndef SHERD_CLIENT_CLI_LOCAL_SERVERS_H
