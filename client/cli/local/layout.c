@@ -535,8 +535,8 @@ static void print_added(FILE *file, FILE *model, const char *dir, const struct c
     if (node->metrics_port != 0) fprintf(file, "metrics_port = %u\n", node->metrics_port);
 }
 
-/* Clients take their seeds from that list, and its first nodes may all be removed. The keeper does
- * not apply it once a node was added. It can have no gaps. */
+/* Clients take their seeds from that list, and its first nodes may all be removed. The list can
+ * have no gaps. */
 static int list_as_seed(const struct cli *cli, const struct cli_place *place,
                         const struct cli_added_node *node)
 {

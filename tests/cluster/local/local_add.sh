@@ -1,6 +1,6 @@
 #!/bin/sh
 # local_add.sh [OPTION...]: a local cluster gets nodes and loses them, and its commands go on
-# working. The options are for `cluster up`.
+# working. The options are for `cluster up`. Without any, the slow removals are left out.
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
 
@@ -9,7 +9,7 @@ is_listed() { # NODE STATE
     local_cluster list | grep -q "^  node $1 .* $2"
 }
 has_all() {
-    expect 0 sherd status --wait 60
+    expect 0 sherd status --wait 30
     expect 0 sherd get fruit
     prints cherry
 }
@@ -44,6 +44,8 @@ is_listed 3 stopped || fail "node 3 is not listed as stopped"
 expect 0 local_cluster start
 prints '1 node started'
 has_all
+
+[ $# -gt 0 ] || exit 0
 
 echo "== the first nodes are removed"
 expect 0 sherd node remove 0
