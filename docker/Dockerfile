@@ -37,11 +37,12 @@ LABEL org.opencontainers.image.title="sherd" \
       org.opencontainers.image.description="Erasure-coded storage cluster and cache" \
       org.opencontainers.image.licenses="Apache-2.0"
 # Each package brings its licence as /usr/share/doc/PACKAGE/copyright. The gateway needs the
-# certificates to reach an OpenID Connect issuer.
+# certificates to reach an OpenID Connect issuer. The scripts for Kubernetes need the last three.
 COPY --from=build /packages /usr/local/share/sherd/packages
 RUN apt-get -qq update \
     && DEBIAN_FRONTEND=noninteractive xargs -a /usr/local/share/sherd/packages \
-        apt-get -qq -y --no-install-recommends install ca-certificates etcd-server >/dev/null \
+        apt-get -qq -y --no-install-recommends install ca-certificates etcd-server \
+        etcd-client curl jq openssl >/dev/null \
     && apt-get clean && rm -rf /var/lib/apt/lists/*
 # A new volume takes its owner from the folder on which it is mounted. The folders below /setup are
 # those of the service `setup` in compose.yaml.
