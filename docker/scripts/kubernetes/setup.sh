@@ -48,7 +48,7 @@ check_shrinking() {
     api GET "/apis/apps/v1/${here#/api/v1/}/statefulsets/$NAME" || return 0
     [ "$(jq .spec.replicas $answer)" -gt "$REPLICAS" ] || return 0
     sherd node list --credential /tmp/node.key --json >/tmp/nodes.json
-    left=$(jq -r '[.nodes[] | select(.state != "removed") | .endpoint | select(
+    left=$(jq -r '[.nodes[].endpoint | select(
         capture("^tcp://\(env.NAME)-(?<pod>[0-9]+)[.]").pod | tonumber >= (env.REPLICAS | tonumber)
         )] | join(", ")' /tmp/nodes.json)
     [ -z "$left" ] || refuse "Before you lower replicas, run 'sherd node remove' for $left."

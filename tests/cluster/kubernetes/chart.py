@@ -149,11 +149,10 @@ def grow(release):
     release.wait_until_healthy(4)
     assert release.keys() == keys and release.pod("sherd-0") is first
 
-    def zones():
-        return [node["zone"] for node in json.loads(release.sherd("node", "list", "--json"))["nodes"]]
-    release.wait("the zones", lambda: zones() == ["zone-0", "zone-1", "zone-2", "zone-0"])
-    release.wait("a shard on the new node", lambda: "node 3" in release.shell(
-        "for i in 0 1 2 3 4 5 6 7 8 9; do sherd explain key$i; done"))
+    def nodes(key):
+        return [node[key] for node in json.loads(release.sherd("node", "list", "--json"))["nodes"]]
+    release.wait("the zones", lambda: nodes("zone") == ["zone-0", "zone-1", "zone-2", "zone-0"])
+    release.wait("shards on the new node", lambda: nodes("slots")[3] > 0)
     check_values(release)
 
 
