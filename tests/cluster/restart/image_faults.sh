@@ -11,7 +11,7 @@ is_rebuilt_after() { # TEXT
     start_node 2 "$1"
     file_says "$(log 2)" 'rebuild: '
     settle
-    [ ! -e "$(image 2)" ] && [ ! -e "$(image 2).new" ] || fail "an image is left"
+    for file in "$(image 2)" "$(image 2).new"; do [ ! -e "$file" ] || fail "$file is left"; done
     expect 0 sherd -n fast verify "$work/files"
 }
 
@@ -103,9 +103,25 @@ is_rebuilt_after ': loaded '
 echo '== a new cluster begins in the same folders'
 stop_nodes 2
 cp "$(image 2)" "$work/foreign"
-stop_servers --purge
 cluster_in_memory memory 3 1+2
 expect 0 sherd -n fast import "$work/files"
 stop_nodes 2
 cp "$work/foreign" "$(image 2)"
 is_rebuilt_after 'of another cluster'
+
+echo '== a full cache fits again, and evicts the loaded values for new ones'
+cluster_up --nodes 1 --code 1+0 --max-memory 32MiB
+expect 0 sherd ns create hot --kind cache
+random_files "$work/many" 200 100000
+expect 0 sherd -n hot import "$work/many" --prefix old/
+stop_nodes 0
+start_node 0 ': loaded '
+expect 0 sherd -n hot scan old/
+before=$(wc -l <"$out")
+expect 0 sherd -n hot import "$work/many" --prefix new/
+expect 0 sherd -n hot scan old/
+[ $((2 * $(wc -l <"$out"))) -lt "$before" ] || fail "$(wc -l <"$out") of $before old values stay"
+
+echo '== down loses what a cluster in memory has'
+stop_servers
+[ ! -e "$(image 0)" ] || fail "the image stays"

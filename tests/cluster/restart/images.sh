@@ -34,7 +34,6 @@ random_files() { # FOLDER COUNT BYTES
 # A cluster with the namespaces `hot`, a cache, and `fast`, a store, both in memory.
 cluster_in_memory() { # STORE NODES CODE
     cluster_up --store "$1" --nodes "$2" --code "$3"
-    for each in $(seq 0 $(($2 - 1))); do mkdir -p "$cluster/node-$each.state"; done
     expect 0 sherd ns create hot --kind cache
     expect 0 sherd ns create fast --kind store --tier memory
 }

@@ -53,11 +53,11 @@ static struct sherd_store *filled_store(const size_t sizes[5])
 {
     struct sherd_store *store = new_store();
 
-    for (uint8_t number = 0; number < KEYS; number++) {
+    for (uint8_t number = 0; number < (uint8_t)KEYS; number++) {
         struct sherd_store_key key = key_of(&number);
         struct sherd_record record;
 
-        for (uint8_t i = 0; i < number % 4; i++) {
+        for (uint8_t i = 0; i < (uint8_t)(number % 4); i++) {
             store->ops->load(store, &key, false, &record);
             record.entries[record.count++] = entry_of(number, i, sizes[(number + i) % 5]);
             assert_int_equal(
@@ -131,7 +131,7 @@ static void every_record_comes_back(void **state)
 
     (void)state;
     assert_int_equal(load(fileno(file), to), 0);
-    for (uint8_t number = 0; number < KEYS; number++) {
+    for (uint8_t number = 0; number < (uint8_t)KEYS; number++) {
         struct sherd_store_key key = key_of(&number);
         struct sherd_record a, b;
 
