@@ -82,7 +82,7 @@ void cli_keeper_view_judge_absence(struct cli_health *h, const struct cli_sessio
     enum cli_problem kind = kind_of_absence(h);
     char who[WHO_SIZE];
 
-    if (h->keeper != NULL || (!h->has_info && h->silent == h->count)) return;
+    if (h->keeper != NULL || (!h->has_info && h->silent == h->members)) return;
     if (endpoint[0] != '\0')
         cli_problems_add(&h->problems, kind, "the keeper (%s) does not answer, %s", endpoint,
                          effect);

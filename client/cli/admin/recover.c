@@ -1,4 +1,5 @@
 /* recover.c - rebuilds a node's shards now, and shows how far it is. */
+#include <sherd/nodes.h>
 #include <string.h>
 
 #include "client/cli/admin/health.h"
@@ -373,6 +374,8 @@ static int parse_node(const struct cli *cli, struct cli_session *s, uint16_t *ou
     int code = cli_number(cli, "unknown node: NODE", cli->words[0], 0, (int64_t)count - 1, &number);
 
     *out = (uint16_t)number;
+    if (code == 0 && sherd_member_is_removed(s->client, *out))
+        return cli_fail(cli, CLI_USAGE, "unknown node: node %u was removed", *out);
     return code;
 }
 

@@ -1,6 +1,7 @@
 /* config.c - `sherd config`: changes run-time settings, and shows what the nodes say of them. */
 #include <errno.h>
 #include <sherd/config.h>
+#include <sherd/nodes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -62,6 +63,7 @@ static void fill(struct listing *out, const struct cli_health *health, uint16_t 
         if (only != NULL && !sherd_setting_is_named(name, only)) continue;
         json_array_clear(out->unreachable);
         for (uint16_t node = 0; node < health->count; node++) {
+            if (health->nodes[node].is_removed) continue;
             const json_t *setting =
                 json_object_get(json_object_get(health->nodes[node].stats, "settings"), name);
 
@@ -96,7 +98,9 @@ static int ask_nodes(const struct cli *cli, const char *only, struct listing *ou
         code = cli_fail_errno(cli, rc);
     else if (outcome != SHERD_OK)
         code = cli->command->only_reads ? cli_fail_outcome(cli, nothing, outcome) : 0;
-    else if (node_of(cli) != SHERD_CONFIG_CLUSTER && node_of(cli) >= info.node_count)
+    else if (node_of(cli) != SHERD_CONFIG_CLUSTER &&
+             (node_of(cli) >= info.node_count ||
+              sherd_member_is_removed(session.client, node_of(cli))))
         code = fail_node(cli);
     else
         code = cli_health_ask(cli, &session, &health);

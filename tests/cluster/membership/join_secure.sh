@@ -12,7 +12,8 @@ cluster_up --secure --nodes 3 --code 2+1
 name=ours port=$base_port
 fill
 expect 0 sherd user add wanda --role writer --out "$work/wanda.key"
-expect 0 sherd user add joiner --role node --out "$work/joiner.key"
+expect 0 sherd user add joiner --role node --out "$work/joiner.key" \
+    --credential "$cluster/node-0.key"
 
 echo '== others are refused'
 expect 3 sherd node add "$(at 15)" --credential "$work/wanda.key"

@@ -74,9 +74,27 @@ join 7 4
 file_says "$(log_of 7)" 'node 3 serves'
 expect 0 sherd status --wait 60
 
+echo '== a change outlasts the death of the keeper'
+dead=$(keeper_node)
+[ "$dead" != 3 ] || dead=7
+crash "$dead"
+expect 0 sherd node set 5 --weight 2 --timeout 60s
+prints 'weight 2'
+join "$dead" 1 --keeper-dir "$work/keeper"
+expect 0 sherd status --wait 60
+expect 0 sherd config list --json
+prints '"unreachable":[]'
+
 echo '== all restart, though their seeds are gone'
 for n in 4 5 6 7; do stop $n; done
 for n in 4 5 6 7; do join $n 1 --keeper-dir "$work/keeper"; done
+expect 0 sherd status --wait 60
+
+echo "== a server that has joined restores the keeper's state"
+for n in 4 5 6 7; do stop $n; done
+rm -r "$work/keeper"
+for n in 5 6 7; do join $n 1; done
+join 4 1 --keeper-dir "$work/keeper" --keeper-lost
 expect 0 sherd status --wait 60
 intact
 expect 0 sherd get fruit
