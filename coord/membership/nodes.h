@@ -80,9 +80,9 @@ struct sherd_node_verdict sherd_node_change_judge(const struct sherd_node_change
                                                   const struct sherd_membership *m,
                                                   uint64_t now_ms);
 
-/* Carries out an accepted change for the `node` of its verdict. All later decisions follow it, and
- * the next map has it. */
-void sherd_node_change_apply(const struct sherd_node_change *change, uint16_t node,
+/* Carries out an accepted change for the node `id` of its verdict. All later decisions follow it,
+ * and the next map has it. */
+void sherd_node_change_apply(const struct sherd_node_change *change, uint16_t id,
                              struct sherd_membership *m);
 
 #endif

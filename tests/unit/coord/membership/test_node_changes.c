@@ -33,7 +33,7 @@ static int set_up(void **state)
     p->m = 1;
     p->open_count = 1;
     p->voters = p->open[0].voters = 7;
-    for (uint16_t i = 0; i < SPARE; i++)
+    for (uint16_t i = 0; i < (uint16_t)SPARE; i++)
         p->node[i] = p->open[0].node[i] = i;
     sherd_membership_init(&m, &(struct sherd_membership_config){0}, map, NULL);
     return 0;
