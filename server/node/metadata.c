@@ -9,6 +9,7 @@
 #include "client/base/log.h"
 #include "coord/base/sparse.h"
 #include "coord/membership/map_codec.h"
+#include "server/common/bits.h"
 #include "server/common/map_new.h"
 
 enum {
@@ -198,11 +199,25 @@ void sherd_metadata_publish(struct sherd_metadata *m)
     }
 }
 
+/* The records that a planned move leaves behind are expected to go, so they need no warning. */
+static void drop_moved(struct sherd_metadata *m, const uint8_t drop[SHERD_PARTITIONS / 8])
+{
+    for (uint16_t p = 0; p < m->partitions->count; p++) {
+        const struct sherd_partition_state *state = &m->partitions->states[p];
+
+        if (sherd_bit(drop, p) && sherd_bit(m->is_moving, p))
+            m->stores->main->ops->drop_partition(m->stores->main, p);
+        if (sherd_bit(drop, p) || sherd_partition_state_stored(state) != 0)
+            sherd_put_bit(m->is_moving, p, state->outgoing != 0 || state->incoming != 0);
+    }
+}
+
 /* Logged, as it may be all of a store that an operator has just put back. */
 static void drop_partitions(struct sherd_metadata *m, const uint8_t drop[SHERD_PARTITIONS / 8])
 {
     struct sherd_store_stats before, after;
 
+    drop_moved(m, drop);
     m->stores->main->ops->stats(m->stores->main, &before);
     for (uint16_t p = 0; p < m->partitions->count; p++) {
         if (!(drop[p / 8] >> (p % 8) & 1)) continue;

@@ -31,6 +31,8 @@ struct sherd_metadata {
     uint64_t new_incarnation; /* that a replaced store has taken; 0: it keeps its own */
     struct sherd_serial serial;
     struct sherd_witness witness;
+    uint8_t
+        is_moving[SHERD_PARTITIONS / 8]; /* bits: its records take part in a move, or have moved */
     bool kept;                 /* the store remembers this node from before this process */
     bool is_resumed;           /* ... and it is a memory store, loaded from an image */
     uint64_t awaited_image;    /* id of the only image that may be loaded; 0: none */
