@@ -57,7 +57,7 @@ static struct sherd_store *filled_store(const size_t sizes[5])
         struct sherd_store_key key = key_of(&number);
         struct sherd_record record;
 
-        for (uint8_t i = 0; i < (uint8_t)(number % 4); i++) {
+        for (uint8_t i = 0; i < number % 4; i++) {
             store->ops->load(store, &key, false, &record);
             record.entries[record.count++] = entry_of(number, i, sizes[(number + i) % 5]);
             assert_int_equal(
