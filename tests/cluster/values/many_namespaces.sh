@@ -1,5 +1,5 @@
 #!/bin/sh
-# many_namespaces.sh: a cluster on disk with as many namespaces as there can be, and little memory.
+# many_namespaces.sh: a cluster on disk with as many namespaces as there can be.
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
 
@@ -34,6 +34,7 @@ expect 0 sherd --credential "$work/some.key" -n n127 get key
 ! sherd --credential "$work/some.key" -n n111 get key >"$out" 2>"$err" || fail "n111 is readable"
 
 echo "== restart"
+# shellcheck disable=SC2119 # no --purge
 stop_servers
 expect 0 sherd cluster up --dir "$cluster"
 has_all
