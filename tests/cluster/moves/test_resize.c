@@ -2,8 +2,8 @@
  * No operation fails.
  *
  * One namespace has no redundancy, so a single change that a move misses is a wrong read. With
- * --full the cluster is on disk. It is then resized a second time, while pairs of nodes are killed
- * and restarted, and one pair loses its disks. */
+ * --full the cluster is on disk, and has large shards and a cache in memory too. It is then resized
+ * a second time, while pairs of nodes are killed and restarted, and one pair loses its disks. */
 #include <inttypes.h>
 
 #include "tests/cluster/moves/load.h"
@@ -93,11 +93,12 @@ int main(int argc, char **argv)
 {
     static const char *const on_disk[] = {"--store", "disk", NULL};
     struct load loads[] = {
-        {.ns = "default", .count = 600, .sizes = small_sizes, .size_count = 4, .pause_ms = 10 },
-        {.ns = "single",  .count = 200, .sizes = small_sizes, .size_count = 4, .pause_ms = 2  },
+        {.ns = "default", .count = 600, .sizes = small_sizes, .size_count = 4, .pause_ms = 100},
+        {.ns = "single",  .count = 200, .sizes = small_sizes, .size_count = 4, .pause_ms = 20 },
         {.ns = "large",   .count = 24,  .sizes = large_sizes, .size_count = 4, .pause_ms = 200},
+        {.ns = "cache",   .count = 200, .sizes = small_sizes, .size_count = 4, .pause_ms = 5  },
     };
-    size_t count = LEN(loads) - 1;
+    size_t count = 2;
     struct test test;
     struct cluster c;
 
@@ -106,8 +107,10 @@ int main(int argc, char **argv)
     MEMBERS_RUN(&c, "ns", "create", "single", "--code", "1+0");
     if (test.full) {
         MEMBERS_RUN(&c, "ns", "create", "large", "--code", "1+1");
+        MEMBERS_RUN(&c, "ns", "create", "cache", "--code", "2+0", "--kind", "cache");
         loads[0].count = 10000;
-        count++;
+        loads[0].pause_ms = loads[1].pause_ms = 5;
+        count = LEN(loads);
     }
     for (size_t i = 0; i < count; i++)
         load_open(&loads[i], &c);
@@ -117,6 +120,7 @@ int main(int argc, char **argv)
     if (test.full) {
         MEMBERS_RUN(&c, "ns", "drop", "single", "--yes");
         MEMBERS_RUN(&c, "ns", "drop", "large", "--yes");
+        MEMBERS_RUN(&c, "ns", "drop", "cache", "--yes");
         resize_with_losses(&c, &loads[0], &test);
     }
     load_close(&loads[0]);
