@@ -44,6 +44,7 @@ x-node: &node
   <<: *daemon
   entrypoint: [/usr/local/libexec/sherd/node.sh]
   command: []
+  stop_grace_period: 2m # A server saves its memory tier when it stops.
   env_file: [server.env]
   environment:
     NODE_MEMORY_MIB: ${NODE_MEMORY_MIB:-1024} # node.sh gives the server three quarters of it.

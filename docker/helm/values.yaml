@@ -33,7 +33,7 @@ server:
     limits: {memory: 1Gi}
   # The volume also takes the image of the memory tier.
   storage: {size: 10Gi, className: ""}
-  # null: 30 s, and 20 s for each GiB of the memory limit, in which the memory tier is saved.
+  # The time to save the memory tier. null: 30 s and 20 s for each GiB of memory, but at least 120 s.
   gracePeriodSeconds: null
   # Options of docs/configuration.md, such as `recovery_rate: 128MiB`.
   settings: {}

@@ -50,7 +50,7 @@ spec:
       {{- include "sherd.pod" (list . .Values.server) | nindent 6 }}
       {{- include "sherd.spread" (list . "server") | nindent 6 }}
       serviceAccountName: {{ $name }}
-      terminationGracePeriodSeconds: {{ .Values.server.gracePeriodSeconds | default (add 30 (div (mul $memoryMib 20) 1024)) }}
+      terminationGracePeriodSeconds: {{ .Values.server.gracePeriodSeconds | default (max 120 (add 30 (div (mul $memoryMib 20) 1024))) }}
       initContainers:
         - name: prepare
           {{- include "sherd.container" . | nindent 10 }}

@@ -25,5 +25,6 @@ if [ "$(id -u)" != 0 ] || ! unshare --net --mount --pid --fork true; then
 fi
 work=$(mktemp -d) || exit 2
 trap 'rm -rf "$work"' EXIT
-trap 'exit 1' HUP INT TERM
-TMPDIR=$work unshare --net --mount --pid --kill-child --mount-proc "$@"
+TMPDIR=$work unshare --net --mount --pid --kill-child --mount-proc "$@" &
+trap 'kill -KILL $!; wait $!; exit 1' HUP INT TERM # unshare ignores these
+wait $!
