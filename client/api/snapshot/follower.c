@@ -93,7 +93,7 @@ static bool is_awaited(const struct sherd_follower *f, uint16_t id)
 
 static int await_answers(struct sherd_follower *f)
 {
-    for (uint16_t id = 0; id < SHERD_NODES_MAX; id++) {
+    for (uint16_t id = 0; id < (uint16_t)SHERD_NODES_MAX; id++) {
         while (is_awaited(f, id)) {
             int rc = sherd_engine_poll(engine_of(f), SHERD_POLL_MS);
 
@@ -108,7 +108,7 @@ static int ask_round(struct sherd_follower *f, bool asks_all)
 {
     uint16_t node_count = sherd_engine_map(engine_of(f))->node_count;
 
-    for (uint16_t id = 0; id < SHERD_NODES_MAX; id++) {
+    for (uint16_t id = 0; id < (uint16_t)SHERD_NODES_MAX; id++) {
         const struct sherd_followed *node = &f->nodes[id];
 
         if (node->is_asked || (id >= node_count && !node->is_followed)) continue;
@@ -120,7 +120,7 @@ static int ask_round(struct sherd_follower *f, bool asks_all)
 
 static bool has_more(const struct sherd_follower *f)
 {
-    for (uint16_t id = 0; id < SHERD_NODES_MAX; id++)
+    for (uint16_t id = 0; id < (uint16_t)SHERD_NODES_MAX; id++)
         if (f->nodes[id].has_more) return true;
     return false;
 }
@@ -202,10 +202,10 @@ int sherd_follower_begin(struct sherd_follower *f)
 
 void sherd_follower_end(struct sherd_follower *f)
 {
-    for (uint16_t id = 0; id < SHERD_NODES_MAX; id++)
+    for (uint16_t id = 0; id < (uint16_t)SHERD_NODES_MAX; id++)
         if (f->nodes[id].is_followed) ask(f, id, SHERD_PAUSE_END);
     (void)await_answers(f); /* a log that stays is dropped by its node */
-    for (uint16_t id = 0; id < SHERD_NODES_MAX; id++) {
+    for (uint16_t id = 0; id < (uint16_t)SHERD_NODES_MAX; id++) {
         if (f->nodes[id].owner) sherd_engine_cancel(engine_of(f), &f->nodes[id]);
         f->nodes[id] = (struct sherd_followed){0};
     }
