@@ -1,7 +1,7 @@
 #!/bin/sh
 # backup_bank.sh TELLER COUNT [--with-faults]: COUNT backups during bank transfers, the last one with
 # a node down, each restore with the right sum. With faults, there are also backups while a node
-# restarts, and while its shards move away.
+# restarts, and while its shards move away and back.
 set -u
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
@@ -46,6 +46,7 @@ if [ -n "$with_faults" ]; then
     back_up_around restart
     grep -q 'beginning again: node 1' "$work/notices" || fail "the restart was not noticed"
     back_up_around drain
+    expect 0 sherd node set 6 --active
     for _ in 1 2 3 4 5; do back_up; done
     expect 0 sherd del ballast
 fi
