@@ -175,7 +175,7 @@ static void progress_tells_why_slots_stay(void **state)
     p[0].move = (struct sherd_move){
         .incarnation = 9999, .target = 3, .slot = (uint8_t)sherd_partition_slot_of(&p[0], 0)};
     p[1].lost = 1;
-    p[2].voters &= ~sherd_slot((uint8_t)sherd_partition_slot_of(&p[2], 1));
+    p[2].voters &= ~sherd_slot(p[2].node[0] == 0 ? 1 : 0); /* not that of node 0 */
     m->usable[3] = false;
     sherd_balance_progress(&m->plan, m->map, m->usable, &progress);
     assert_int_equal(m->plan.moving[0] | m->plan.moving[1] | m->plan.moving[2], 0);
