@@ -637,10 +637,10 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
     at = sherd_bytes_put_u64(at, r->lease_term);
     at = sherd_bytes_put_u32(at, r->term);
     at = sherd_bytes_put_u16(at, r->partitions);
-    *at++ = (uint8_t)((r->refuses ? REPORT_REFUSES : 0) | (r->is_full ? REPORT_FULL : 0) |
-                      (r->is_store_lost ? REPORT_STORE_LOST : 0) |
-                      (r->is_sealing ? REPORT_SEALING : 0) |
-                      (r->is_in_memory ? REPORT_IN_MEMORY : 0));
+    *at++ =
+        (uint8_t)((r->refuses ? REPORT_REFUSES : 0) | (r->is_full ? REPORT_FULL : 0) |
+                  (r->is_store_lost ? REPORT_STORE_LOST : 0) |
+                  (r->is_sealing ? REPORT_SEALING : 0) | (r->is_in_memory ? REPORT_IN_MEMORY : 0));
     at = sherd_bytes_put_u8(at, r->pressed_tiers);
     at = put_bits(at, r->rebuilt, r->partitions);
     at = put_bits(at, r->scanned, r->partitions);

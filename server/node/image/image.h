@@ -1,5 +1,5 @@
 /* image.h - saves what a server holds in memory when it stops, and loads it at the next start
- * (PROTOCOL 7.15). The file is image-N in state_dir.
+ * (PROTOCOL 7.16). The file is image-N in state_dir.
  *
  * An image is right only until its node answers a request, so it is loaded at most once. Loading
  * removes the file first. A copy that comes back is told from the newest image by a random id that
