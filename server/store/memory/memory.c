@@ -630,7 +630,9 @@ int sherd_store_memory_open(uint64_t bytes_max, struct sherd_store **out)
     if (!m) return -ENOMEM;
     m->store.ops = &memory_ops;
     memory_limit(&m->store, bytes_max, 0);
-    m->stats.bytes = malloc_usable_size(m) + SHERD_CELL_MALLOC_BYTES;
+    /* The places of other namespaces take memory only once they are used, and little then. */
+    m->stats.bytes = offsetof(struct memory, tables) +
+                     SHERD_DEFAULT_PARTITIONS * (sizeof(m->tables[0]) + sizeof(m->shards[0]));
     *out = &m->store;
     return 0;
 }
