@@ -74,7 +74,10 @@ int sherd_config_set(struct sherd_client *c, uint16_t node, const char *name, co
 {
     uint8_t body[SHERD_SETTING_CHANGE_BYTES];
     struct sherd_setting_change setting;
-    struct sherd_map_change change = {SHERD_CONFIGURE, {body, sizeof(body)}, is_in, &setting};
+    struct sherd_map_change change = {
+        SHERD_CONFIGURE, {body, sizeof(body)},
+         is_in, &setting
+    };
 
     if (!describe(node, name, value, &setting, NULL, 0)) return -EINVAL;
     sherd_setting_change_encode(&setting, body);

@@ -24,7 +24,8 @@ static int try_change(struct sherd_client *c, const struct sherd_map_change *cha
                       enum sherd_outcome *outcome)
 {
     struct sherd_engine *e = sherd_client_engine(c);
-    struct sherd_question q = {.node = SHERD_KEEPER, .kind = change->kind, .want = SHERD_SEALED, .body = change->body};
+    struct sherd_question q = {
+        .node = SHERD_KEEPER, .kind = change->kind, .want = SHERD_SEALED, .body = change->body};
     int rc = sherd_nodes_ask(c, &q, 1);
     uint64_t end_us = sherd_clock_now_us() + ASK_AGAIN_US;
 
@@ -42,7 +43,7 @@ static int try_change(struct sherd_client *c, const struct sherd_map_change *cha
 }
 
 int sherd_map_change_make(struct sherd_client *c, const struct sherd_map_change *change,
-                       enum sherd_outcome *outcome)
+                          enum sherd_outcome *outcome)
 {
     uint64_t end_us = sherd_clock_now_us() + sherd_client_timeout_ms(c) * UINT64_C(1000);
     bool may_be_taken = false;

@@ -75,7 +75,8 @@ void sherd_move_pace_note(struct sherd_move_pace *pace, const struct sherd_map *
     } else if (has_moved) {
         pace->busy_ms += now_ms - pace->noted_ms;
         pace->noted_ms = now_ms;
-    } else if (is_moving && !was_moving && (pace->busy_ms == 0 || now_ms - pace->noted_ms > REST_MS)) {
+    } else if (is_moving && !was_moving &&
+               (pace->busy_ms == 0 || now_ms - pace->noted_ms > REST_MS)) {
         *pace = (struct sherd_move_pace){.noted_ms = now_ms};
     }
 }

@@ -56,7 +56,10 @@ static bool is_in(const struct sherd_map *map, const void *context)
 int sherd_rebalance_pause(struct sherd_client *c, bool is_paused, enum sherd_outcome *outcome)
 {
     uint8_t body = is_paused;
-    struct sherd_map_change change = {SHERD_REBALANCE, {&body, sizeof(body)}, is_in, &body};
+    struct sherd_map_change change = {
+        SHERD_REBALANCE, {&body, sizeof(body)},
+         is_in, &body
+    };
 
     return sherd_map_change_make(c, &change, outcome);
 }
