@@ -124,7 +124,7 @@ static int run_threads(const struct sherd_conf *conf, struct sherd_access *acces
     }
     sherd_candidate_stop(candidate);
     sherd_background_stop(background);
-    if (rc == 0 && sherd_service_has_image(service))
+    if (rc == 0 && !atomic_load(&signals.is_removed) && sherd_service_has_image(service))
         save_image(conf, access, zmq_context, &progress, &signals, service);
     sherd_service_close(service);
     return rc;

@@ -43,6 +43,7 @@ struct sherd_signals {
     _Atomic bool is_superseded;      /* the keeper will not listen to this incarnation again */
     _Atomic uint32_t replaced_in;    /* coord/replica/partition.h, as the keeper said last */
     _Atomic bool is_answered;        /* some report was; set after what the keeper said */
+    _Atomic bool is_removed;         /* from the cluster, so the server stops for good */
     _Atomic bool has_clock_offset;   /* set after the offset */
     _Atomic int64_t clock_offset_ms; /* sherd_engine_clock_offset() */
 

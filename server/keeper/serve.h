@@ -11,6 +11,7 @@
 #include "server/keeper/authority.h"
 #include "server/keeper/claim.h"
 #include "server/keeper/peers.h"
+#include "server/keeper/rebalance/report.h"
 #include "server/keeper/refusals.h"
 #include "server/keeper/serials.h"
 #include "server/keeper/user_record.h"
@@ -28,6 +29,7 @@ struct sherd_keeper_server {
     struct sherd_user_record *users;
     struct sherd_keeper_counters *counters;
 
+    struct sherd_keeper_planned planned;
     struct sherd_router_message in;
     struct sherd_router_reply reply;
 };

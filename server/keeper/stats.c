@@ -208,7 +208,7 @@ static void add_election(json_t *out, const struct sherd_keeper_server *s)
     json_object_set_new(out, "can_fail_over", json_boolean(can_fail_over));
 }
 
-char *sherd_keeper_stats(const struct sherd_keeper_server *s)
+char *sherd_keeper_stats(struct sherd_keeper_server *s)
 {
     const struct sherd_keeper_authority *a = s->authority;
     const struct sherd_access *access = s->guard.access;
@@ -234,7 +234,8 @@ char *sherd_keeper_stats(const struct sherd_keeper_server *s)
     json_object_set_new(out, "without_quorum", without_quorum_json(a));
     json_object_set_new(out, "one_loss_from_lost", number(count_worn(&a->membership)));
     json_object_set_new(out, "crowded_zones", crowded_zones_json(map));
-    json_object_set_new(out, "rebalance", sherd_keeper_rebalance_report(&a->membership, a->now_ms));
+    json_object_set_new(out, "rebalance",
+                        sherd_keeper_rebalance_report(&s->planned, &a->membership, a->now_ms));
     json_object_set_new(out, "nodes", nodes_json(a, s->refusals, s->serials));
     json_object_set_new(out, "counters", counters_json(s->counters, access));
     add_election(out, s);

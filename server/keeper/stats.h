@@ -7,6 +7,6 @@
 #include "server/keeper/serve.h"
 
 /* Returns text for free(), or NULL if there is no memory. */
-char *sherd_keeper_stats(const struct sherd_keeper_server *s);
+char *sherd_keeper_stats(struct sherd_keeper_server *s);
 
 #endif

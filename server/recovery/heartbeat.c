@@ -81,8 +81,9 @@ static void watch_lease(struct sherd_heartbeat *h)
 }
 
 /* The server stops as it does for its operator. */
-static void leave_cluster(void)
+static void leave_cluster(struct sherd_heartbeat *h)
 {
+    atomic_store(&h->signals->is_removed, true);
     log_warn("this node was removed from the cluster, so its server stops; its state_dir is "
              "not needed any more");
     (void)raise(SIGTERM);
@@ -99,7 +100,7 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     }
     heard_keeper(h);
     if (answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_MISSING) {
-        leave_cluster();
+        leave_cluster(h);
         return;
     }
     sherd_engine_doubt_keeper(h->engine, answer->kind == SHERD_NACK &&

@@ -2,8 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-
-#include "coord/balance/progress.h"
+#include <string.h>
 
 /* By the namespace's number, because a limited user may not learn the names. */
 static json_t *moved_json(const struct sherd_membership *m)
@@ -19,20 +18,36 @@ static json_t *moved_json(const struct sherd_membership *m)
     return out;
 }
 
-json_t *sherd_keeper_rebalance_report(const struct sherd_membership *m, uint64_t now_ms)
+/* Returns false if memory is short. */
+static bool refresh(struct sherd_keeper_planned *planned, const struct sherd_membership *m,
+                    uint64_t now_ms)
 {
-    struct sherd_balance *plan = m->map->version != 0 ? malloc(sizeof(*plan)) : NULL;
-    struct sherd_progress_of_moves progress;
     bool alive[SHERD_NODES_MAX] = {false};
 
-    if (!plan) return NULL;
     for (uint16_t i = 0; i < m->map->node_count; i++)
         alive[i] = sherd_member_is_alive(&m->members[i], now_ms);
-    sherd_balance_progress(plan, m->map, alive, &progress);
+    if (planned->version == m->map->version && memcmp(planned->alive, alive, sizeof(alive)) == 0)
+        return true;
+
+    struct sherd_balance *plan = malloc(sizeof(*plan));
+
+    if (!plan) return false;
+    sherd_balance_progress(plan, m->map, alive, &planned->progress);
     free(plan);
+    planned->version = m->map->version;
+    memcpy(planned->alive, alive, sizeof(alive));
+    return true;
+}
+
+json_t *sherd_keeper_rebalance_report(struct sherd_keeper_planned *planned,
+                                      const struct sherd_membership *m, uint64_t now_ms)
+{
+    const struct sherd_progress_of_moves *progress = &planned->progress;
+
+    if (m->map->version == 0 || !refresh(planned, m, now_ms)) return NULL;
     return json_pack("{s:b,s:I,s:I,s:I,s:I,s:o,s:I}", "paused", m->map->is_rebalance_paused,
-                     "remaining", (json_int_t)progress.remaining, "moving",
-                     (json_int_t)progress.moving, "blocked", (json_int_t)progress.blocked,
-                     "stranded", (json_int_t)progress.stranded, "moved", moved_json(m), "busy_ms",
+                     "remaining", (json_int_t)progress->remaining, "moving",
+                     (json_int_t)progress->moving, "blocked", (json_int_t)progress->blocked,
+                     "stranded", (json_int_t)progress->stranded, "moved", moved_json(m), "busy_ms",
                      (json_int_t)m->pace.busy_ms);
 }
