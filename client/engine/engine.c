@@ -669,6 +669,13 @@ bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node)
     return sherd_identity_is_reachable(&e->identity, node);
 }
 
+uint64_t sherd_engine_last_heard(const struct sherd_engine *e, uint16_t node)
+{
+    const struct sherd_peer *p = sherd_peers_of(&e->peers, node);
+
+    return p ? p->heard_us : 0;
+}
+
 enum sherd_outcome sherd_engine_refusal(const struct sherd_engine *e)
 {
     return sherd_refused_by_cluster(&e->peers);

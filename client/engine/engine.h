@@ -185,6 +185,9 @@ bool sherd_engine_has_waiting(const struct sherd_engine *e);
 /* Whether a node is connected, was not late lately, and is known to be of this cluster. */
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node);
 
+/* A number that changes whenever the node answers anything. */
+uint64_t sherd_engine_last_heard(const struct sherd_engine *e, uint16_t node);
+
 /* DENIED or INCOMPATIBLE if the cluster refuses this client as a whole (refused.h), if one node or
  * the keeper does, or if too many voters of a partition do for a read. Otherwise OK. Waits for the
  * map end early in the first case. */

@@ -17,16 +17,16 @@ static struct sherd_engine *engine_of(const struct sherd_follower *f)
     return sherd_client_engine(f->client);
 }
 
-static void note_gap(struct sherd_followed *node)
+static void note_gap(struct sherd_follower *f, const struct sherd_followed *node)
 {
-    node->owner->has_gap = true;
-    node->owner->gap_node = (uint16_t)(node - node->owner->nodes);
+    f->has_gap = true;
+    f->gap_node = (uint16_t)(node - f->nodes);
 }
 
 /* A node that has no vote, and whose log was empty, takes no knowledge with it. */
 static void lose(struct sherd_followed *node)
 {
-    if (node->is_followed && (node->votes || node->has_more)) note_gap(node);
+    if (node->is_followed && (node->votes || node->has_more)) note_gap(node->owner, node);
     node->is_followed = node->has_more = false;
 }
 
@@ -57,7 +57,7 @@ static void on_answer(void *context, const struct sherd_answer *a)
         return;
     }
     /* Reads may have relied on this node before its log began. */
-    if (!node->is_followed && node->votes && node->owner->has_begun) note_gap(node);
+    if (!node->is_followed && node->votes && node->owner->has_begun) note_gap(node->owner, node);
     node->is_followed = true;
 }
 
@@ -125,14 +125,23 @@ static bool has_more(const struct sherd_follower *f)
     return false;
 }
 
-/* Whether the voters without a log are too few for a write. */
-static bool sees_all_writes(const struct sherd_follower *f, const struct sherd_partition *p)
+/* Whether the voters without a log are too few for a write. One that has come and gone since the
+ * last collect is a gap: a read may have passed over a write on its word, which it then completed.
+ */
+static bool sees_all_writes(struct sherd_follower *f, const struct sherd_partition *p)
 {
     int unseen = 0;
 
     if (p->lost || p->voters == 0) return true;
-    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
-        unseen += !f->nodes[p->node[sherd_slots_first(rest)]].is_followed;
+    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+        uint16_t id = p->node[sherd_slots_first(rest)];
+        struct sherd_followed *node = &f->nodes[id];
+
+        if (node->is_followed) continue;
+        unseen++;
+        if (f->has_begun && node->last_heard != sherd_engine_last_heard(engine_of(f), id))
+            note_gap(f, node);
+    }
     return unseen < sherd_partition_quorum(p).q;
 }
 
@@ -151,7 +160,9 @@ static int check_coverage(struct sherd_follower *f)
             if (!sees_all_writes(f, sherd_map_partition(map, (uint32_t)ns->first + part)))
                 return sherd_ledger_check(f->ledger, 0, SHERD_NO_QUORUM, ns->name);
     }
-    return 0;
+    for (uint16_t id = 0; id < map->node_count; id++)
+        f->nodes[id].last_heard = sherd_engine_last_heard(engine_of(f), id);
+    return f->has_gap ? -ESTALE : 0;
 }
 
 int sherd_follower_collect(struct sherd_follower *f)

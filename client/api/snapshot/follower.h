@@ -2,7 +2,8 @@
  * has the nodes hold writes back (PROTOCOL 12).
  *
  * Every node that answers is followed. If a voter stops answering or has dropped its log, or one
- * answers that did not before, writes may have been missed, and the backup must begin again. */
+ * without a log has answered anything, writes may have been missed, and the backup must begin
+ * again. */
 #ifndef SHERD_CLIENT_API_SNAPSHOT_FOLLOWER_H
 #define SHERD_CLIENT_API_SNAPSHOT_FOLLOWER_H
 
@@ -15,6 +16,7 @@ struct sherd_followed {
     bool is_followed; /* it keeps a log */
     bool is_asked;
     bool votes, has_more; /* by its last answer */
+    uint64_t last_heard;  /* sherd_engine_last_heard() at the end of the last collect */
 };
 
 /* The owner sets the first group of members and zeroes the rest. */
