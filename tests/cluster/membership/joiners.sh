@@ -28,6 +28,8 @@ fails_to_join() {
 ends() {
     file_says "$(log_of "$1")" 'removed from the cluster'
     reap "$work/$name-$1.pid" || fail "node $1 did not end in order"
+    ! sed -n '/removed from the cluster/,$p' "$(log_of "$1")" | grep -q ' saved ' ||
+        fail "node $1 has saved its memory, although it was removed"
 }
 
 has_slots() {
