@@ -34,5 +34,7 @@ uint32_t sherd_recovery_turn(struct sherd_recovery *r, struct sherd_sealed *seal
 bool sherd_recovery_is_busy(const struct sherd_recovery *r);
 /* Partitions that wait for a CATCH_UP, or are in one. */
 uint32_t sherd_recovery_backlog(const struct sherd_recovery *r);
+/* Whether one of those is more than the check after a planned move, or its repairs keep failing. */
+bool sherd_recovery_suspects_gaps(const struct sherd_recovery *r);
 
 #endif
