@@ -51,7 +51,7 @@ struct sherd_signals {
     _Atomic uint64_t backlog;      /* keys and partitions that it must still repair */
     _Atomic uint64_t recover_done; /* how many of `recover_asked` are done */
     _Atomic uint64_t unshed;       /* keys whose parity could not go, since start */
-    _Atomic bool is_backlog_new;   /* the backlog has only keys, and none has waited long */
+    _Atomic bool is_backlog_new;   /* it has only recent keys, and checks after moves */
     _Atomic bool is_evicting;      /* an EVICT job is running */
     /* It has had no write quorum for ten seconds. Kept up only while there is a cache. */
     _Atomic bool is_unwritable[SHERD_PARTITIONS];
@@ -65,6 +65,8 @@ struct sherd_signals {
     _Atomic bool has_unsaved_rebuild; /* cleared by the service */
     /* Bit p % 64 of word p / 64: the repair list overflowed. */
     _Atomic uint64_t rescan_asked[SHERD_PARTITIONS / 64];
+    /* Set before the same bit above if a planned move is the reason, and not a missing shard. */
+    _Atomic uint64_t moved_here[SHERD_PARTITIONS / 64];
 
     struct sherd_sightings sightings; /* between the keeper, if it runs here, and the background */
     struct sherd_keeper_post keeper;

@@ -151,8 +151,8 @@ static void note_backlog(struct sherd_background *b)
 {
     uint32_t partitions = sherd_recovery_backlog(b->recovery);
 
-    atomic_store(&b->turn.signals->is_backlog_new,
-                 partitions == 0 && !sherd_sweep_has_overdue_repairs(b->sweep));
+    atomic_store(&b->turn.signals->is_backlog_new, !sherd_recovery_suspects_gaps(b->recovery) &&
+                                                       !sherd_sweep_has_overdue_repairs(b->sweep));
     atomic_store(&b->turn.signals->backlog, sherd_sweep_backlog(b->sweep) + partitions);
 }
 

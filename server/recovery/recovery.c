@@ -39,7 +39,8 @@ struct bookmark {
 struct work {
     bool votes; /* this node, in a partition that is not lost: it may have missed something */
     bool rebuild, scan, catch_up;
-    bool recover; /* the catch-up is one that RECOVER asked for */
+    bool recover;      /* the catch-up is one that RECOVER asked for */
+    bool follows_move; /* the catch-up is only the check of a slot that has moved here */
     bool running;
     bool catch_up_again; /* asked for while a pass runs, which may be past what it is for */
     uint64_t since;      /* of the catch-up */
@@ -118,6 +119,7 @@ static void want_catch_up(struct work *w, uint64_t since, uint64_t due_ms)
     if (!w->catch_up || since < w->since) w->since = since;
     if (!w->catch_up) w->due_ms = due_ms;
     w->catch_up = true;
+    w->follows_move = false;
 }
 
 /* What its repairs failed for may be over. */
@@ -220,10 +222,16 @@ static void take_rescans(struct sherd_recovery *r, const struct sherd_turn *t)
         uint64_t bit = UINT64_C(1) << (i % 64);
 
         if ((atomic_load(word) & bit) == 0 || r->work[i].running) continue;
+
+        bool has_moved = (atomic_load(&t->signals->moved_here[i / 64]) & bit) != 0;
+        bool follows_move = has_moved && (!r->work[i].catch_up || r->work[i].follows_move);
+
         want_catch_up(&r->work[i], 0, t->now_ms + RESCAN_AFTER_MS);
+        r->work[i].follows_move = follows_move;
         /* There is no moment in which nothing says that something is missing. */
         if (r->work[i].catch_up) atomic_store(&t->signals->seen, 0);
         atomic_fetch_and(word, ~bit);
+        atomic_fetch_and(&t->signals->moved_here[i / 64], ~bit);
     }
 }
 
@@ -258,6 +266,13 @@ uint32_t sherd_recovery_backlog(const struct sherd_recovery *r)
     for (unsigned i = 0; i < r->count; i++)
         count += r->work[i].catch_up;
     return count;
+}
+
+bool sherd_recovery_suspects_gaps(const struct sherd_recovery *r)
+{
+    for (const struct work *w = r->work; w < r->work + r->count; w++)
+        if (w->catch_up && (!w->follows_move || w->again_ms > AGAIN_MS_MAX)) return true;
+    return r->missed;
 }
 
 /* Progress */

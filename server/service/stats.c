@@ -198,7 +198,8 @@ static uint64_t rescans(const struct sherd_node_stats *s)
     uint64_t count = 0;
 
     for (unsigned i = 0; i < SHERD_PARTITIONS / 64; i++)
-        count += (uint64_t)__builtin_popcountll(atomic_load(&s->signals->rescan_asked[i]));
+        count += (uint64_t)__builtin_popcountll(atomic_load(&s->signals->rescan_asked[i]) &
+                                                ~atomic_load(&s->signals->moved_here[i]));
     return count;
 }
 
