@@ -95,6 +95,13 @@ static void judge_store(struct cli_health *h, size_t i)
                          cli_show_size(limit, node->memory.bytes_max));
 }
 
+/* A rebalance changes the map and begins epochs all the time, at no cost in protection. */
+static bool is_only_moving(const struct cli_health *h)
+{
+    return h->silent == 0 &&
+           json_is_true(json_object_get(json_object_get(h->keeper, "rebalance"), "only_moving"));
+}
+
 static void judge_node(struct cli_health *h, const struct cli_session *s, size_t i)
 {
     const struct cli_node *node = &h->nodes[i];
@@ -122,7 +129,7 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
                          i);
     else if (node->stats == NULL)
         judge_unreachable(h, s, i);
-    else if (node->live < cli_health_live(h))
+    else if (node->live < cli_health_live(h) && (node->live == 0 || !is_only_moving(h)))
         cli_problems_add(&h->problems, CLI_PROBLEM_MAP_CHANGE,
                          "node %zu still uses cluster map %llu, and the newest is %llu", i,
                          (unsigned long long)node->live, (unsigned long long)cli_health_live(h));
@@ -133,9 +140,10 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     add_count(h, CLI_PROBLEM_REBUILD, i, node->pending, "partition",
               "whose rebuild has not begun; it waits for unreachable nodes or for the keeper");
     add_count(h, CLI_PROBLEM_REBUILD, i, node->learning, "partition", "to be rebuilt");
-    add_count(h, CLI_PROBLEM_MAP_CHANGE, i, node->sealing, "partition",
-              "waiting for a new cluster map to come into force");
-    if (node->learning == 0 && node->kept == 0)
+    if (!is_only_moving(h))
+        add_count(h, CLI_PROBLEM_MAP_CHANGE, i, node->sealing, "partition",
+                  "waiting for a new cluster map to come into force");
+    if (node->learning == 0 && node->kept == 0 && !is_only_moving(h))
         add_count(h, CLI_PROBLEM_MAP_CHANGE, i, node->unclean, "partition",
                   "waiting for the rebuild of another node, or for a check of the keys");
     /* A node that does not serve yet always counts one repair: the catch-up after its start. */
@@ -305,7 +313,7 @@ static void judge_cluster(struct cli_health *h, const struct cli_session *s)
         cli_problems_add(&h->problems, CLI_PROBLEM_REBUILD,
                          "%u of %u partitions have a node that is being rebuilt", info->learning,
                          info->partitions);
-    if (info->unclean > 0)
+    if (info->unclean > 0 && !is_only_moving(h))
         cli_problems_add(&h->problems, CLI_PROBLEM_MAP_CHANGE,
                          "%u of %u partitions have yet to be checked after a change of their nodes",
                          info->unclean, info->partitions);
@@ -313,7 +321,7 @@ static void judge_cluster(struct cli_health *h, const struct cli_session *s)
         cli_problems_add(&h->problems, CLI_PROBLEM_LAST_SHARDS,
                          "%llu of %u partitions may be LOST if one more node loses its data",
                          (unsigned long long)worn, info->partitions);
-    if (cli_health_live(h) < info->map_version)
+    if (cli_health_live(h) < info->map_version && !is_only_moving(h))
         cli_problems_add(&h->problems, CLI_PROBLEM_MAP_CHANGE,
                          "cluster map %llu is not in force yet",
                          (unsigned long long)info->map_version);

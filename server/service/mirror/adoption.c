@@ -50,6 +50,7 @@ void sherd_adoption_step(struct sherd_adoption *adoption, struct sherd_caches *c
             adoption->awaited[p] = 0;
         } else if (adopt_some(adoption, caches, p, slice, &left)) {
             adoption->awaited[p] = 0;
+            atomic_fetch_or(&signals->moved_here[p / 64], UINT64_C(1) << (p % 64));
             atomic_fetch_or(&signals->rescan_asked[p / 64], UINT64_C(1) << (p % 64));
         } else {
             return;
