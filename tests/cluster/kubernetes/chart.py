@@ -119,6 +119,7 @@ def install(release):
     release.wait_until_healthy(3)
     assert not release.kubelet.exits, release.kubelet.exits
     assert release.api.call("GET", "configmaps/sherd-new-cluster") is None
+    assert "the first map is made" in release.log("sherd-0")
     release.wait("--init to be used up", lambda: not (release.work / "volumes/data-sherd-0/once").exists())
     release.sherd("mset", *(word for i in range(100) for word in (f"key{i}", f"value{i}")))
 
@@ -229,10 +230,10 @@ def reinstall_without_etcd_and_volume_0(release):
     release.wait("a server to miss the map", lambda: "no map in" in release.log("sherd-1"))
     release.wait("pod 0 to start", lambda: "sherd-server" in release.log("sherd-0"))
     assert release.keys() == keys and not (release.work / "volumes/data-sherd-0/once").exists()
-    assert "first map" not in release.log("sherd-0")
     run(*release.pod("sherd-1").main.command(["sh", "-c", "echo --keeper-lost >/var/lib/sherd/once"]))
     run("kubectl", "delete", "pod", "sherd-1")
     release.wait_until_healthy(3)
+    assert "the first map is made" not in release.log("sherd-0") + release.log("sherd-1")
     check_values(release)
 
 
