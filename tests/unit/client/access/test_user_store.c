@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include <sherd/nodes.h>
+
 #include "client/access/roster.h"
 #include "client/api/client.h"
 #include "server/access/users.h"
@@ -36,6 +38,12 @@ enum sherd_outcome sherd_engine_node_refusal(const struct sherd_engine *e, uint1
 {
     (void)e, (void)node;
     return SHERD_OK;
+}
+
+bool sherd_member_is_removed(const struct sherd_client *c, uint16_t node)
+{
+    (void)c, (void)node;
+    return false;
 }
 
 int sherd_cluster_describe(struct sherd_client *c, enum sherd_outcome *outcome,
