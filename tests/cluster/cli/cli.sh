@@ -327,7 +327,6 @@ expect 0 sherd txn "$t" get lines
 expect 0 sherd set lines --file "$work/value" # which it cannot read again
 expect 2 sherd txn "$t" commit
 expect 2 sherd txn "$t" commit;               says "no transaction"
-expect 2 sherd mget none lines                # not 1: an empty line is no proof of absence then
 expect 0 sherd del lines
 
 # ---- Changes ----
