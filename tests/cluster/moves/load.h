@@ -12,9 +12,9 @@
 /* Set the first group, and zero the rest. */
 struct load {
     const char *ns;
-    uint32_t count;
     const uint32_t *sizes;
     size_t size_count;
+    uint32_t count;
     unsigned pause_ms; /* between two batches */
 
     struct sherd_client *client;

@@ -342,7 +342,7 @@ static void damage_is_seen(void **state)
 }
 
 /* Behind the partitions of a map without settings. */
-enum { TAIL_BYTES = 8 * SHERD_FILED_LISTS + 2 * 4 + HASH_BYTES };
+enum { TAIL_BYTES = 8 * SHERD_FILED_LISTS + 2 * 4 + 1 + HASH_BYTES };
 
 /* What the encoder would not write: a byte of the small map, of its first partition or of its head
  * (the partitions have a known size, and stand at the end). */
@@ -369,7 +369,7 @@ static struct patch {
     {"more shards needed than there are", 69, -EBADMSG, false, 33   },
     {"a name with a capital",             92, -EBADMSG, false, 'D'  },
     {"a partition that is not lost",      8,  0,        true,  0    },
-    {"an unknown flag",                   8,  -EBADMSG, true,  4    },
+    {"an unknown flag",                   8,  -EBADMSG, true,  8    },
     {"no open epoch",                     9,  -EBADMSG, true,  0    },
     {"17 open epochs",                    9,  -EBADMSG, true,  17   },
     {"a voter beyond k + m",              0,  -EBADMSG, true,  3 | 8},

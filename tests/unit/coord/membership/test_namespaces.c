@@ -60,7 +60,9 @@ static int setup(void **state)
         .vacate_after_ms = 30000, .init = true, .cluster = CLUSTER};
 
     (void)state;
-    w = (struct world){.now_ms = 1000, .up = NODES};
+    memset(&w, 0, sizeof(w)); /* a literal would not fit on the stack */
+    w.now_ms = 1000;
+    w.up = NODES;
     w.map = calloc(1, sherd_map_size(SHERD_PARTITIONS));
     w.next = calloc(1, sherd_map_size(SHERD_PARTITIONS));
     assert_true(w.map && w.next);

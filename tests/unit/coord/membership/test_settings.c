@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -52,7 +53,8 @@ static void start_keeper(void)
 static int setup(void **state)
 {
     (void)state;
-    w = (struct world){.now_ms = 1000};
+    memset(&w, 0, sizeof(w)); /* a literal would not fit on the stack */
+    w.now_ms = 1000;
     w.map = calloc(1, sherd_map_size(SHERD_PARTITIONS));
     w.next = calloc(1, sherd_map_size(SHERD_PARTITIONS));
     assert_true(w.map && w.next);

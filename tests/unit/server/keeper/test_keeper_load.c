@@ -13,9 +13,9 @@
 
 enum { NODES = 3, PARTITIONS = 4 };
 
-static int show(struct sherd_keeper_authority *k, uint16_t nodes, uint64_t version)
+static int show(struct sherd_keeper_authority *k, uint16_t partitions, uint64_t version)
 {
-    struct sherd_map *map = fake_map(PARTITIONS, nodes);
+    struct sherd_map *map = fake_map(partitions, NODES);
     uint8_t *bytes = NULL;
     int rc;
 
@@ -40,8 +40,8 @@ static void it_waits_until_a_newer_map_can_be_shown_again(void **state)
     k->membership.map = calloc(1, sherd_map_size(SHERD_PARTITIONS));
     k->membership.next = calloc(1, sherd_map_size(SHERD_PARTITIONS));
     k->membership.config.provisional = true;
-    assert_int_equal(show(k, NODES, 5), 0);
-    assert_int_equal(show(k, NODES + 1, 6), -EINVAL);
+    assert_int_equal(show(k, PARTITIONS, 5), 0);
+    assert_int_equal(show(k, PARTITIONS + 1, 6), -EINVAL);
     assert_true(k->hold_ms > k->now_ms);
     k->now_ms = k->hold_ms - 1;
     assert_true(sherd_keeper_authority_wants(k, k->membership.map->cluster, 6));
