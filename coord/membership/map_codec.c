@@ -617,6 +617,7 @@ enum {
     REPORT_STORE_LOST = 4,
     REPORT_SEALING = 8,
     REPORT_IN_MEMORY = 16,
+    REPORT_SERVING = 32,
 };
 
 size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t capacity)
@@ -640,7 +641,8 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
     *at++ =
         (uint8_t)((r->refuses ? REPORT_REFUSES : 0) | (r->is_full ? REPORT_FULL : 0) |
                   (r->is_store_lost ? REPORT_STORE_LOST : 0) |
-                  (r->is_sealing ? REPORT_SEALING : 0) | (r->is_in_memory ? REPORT_IN_MEMORY : 0));
+                  (r->is_sealing ? REPORT_SEALING : 0) | (r->is_in_memory ? REPORT_IN_MEMORY : 0) |
+                  (r->is_serving ? REPORT_SERVING : 0));
     at = sherd_bytes_put_u8(at, r->pressed_tiers);
     at = put_bits(at, r->rebuilt, r->partitions);
     at = put_bits(at, r->scanned, r->partitions);
@@ -681,7 +683,8 @@ int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
     out->is_store_lost = (flags & REPORT_STORE_LOST) != 0;
     out->is_sealing = (flags & REPORT_SEALING) != 0;
     out->is_in_memory = (flags & REPORT_IN_MEMORY) != 0;
-    sherd_bytes_require(&b, flags < 2 * REPORT_IN_MEMORY);
+    out->is_serving = (flags & REPORT_SERVING) != 0;
+    sherd_bytes_require(&b, flags < 2 * REPORT_SERVING);
     out->pressed_tiers = sherd_bytes_take_u8(&b);
     sherd_bytes_require(&b, out->pressed_tiers >> (SHERD_TIER_MEMORY + 1) == 0);
     sherd_bytes_require(&b, out->node < SHERD_NODES_MAX && out->partitions <= SHERD_PARTITIONS);

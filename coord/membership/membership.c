@@ -170,6 +170,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     member->refuses = r->refuses;
     if (!r->refuses) member->refuses_ms = 0;
     member->is_full = r->is_full;
+    member->is_serving = r->is_serving;
     member->pressed_tiers = r->pressed_tiers;
     member->configured = r->configured;
     if (member->full_ms >= m->config.vacate_after_ms)

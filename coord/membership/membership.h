@@ -54,6 +54,7 @@ struct sherd_report {
     bool is_in_memory;    /* it has no disk, even if it has a `serial` from a memory image */
     bool refuses;    /* its store takes no changes now: it answers reads, and can seal nothing */
     bool is_sealing; /* it has been given a newer map, and may yet seal that */
+    bool is_serving; /* clients are reading or writing */
     bool is_full;    /* lately it had no room for a shard that it is to hold */
     uint8_t pressed_tiers; /* bits by enum sherd_tier: tombstones take space that caches need */
     struct sherd_settings configured; /* the shared settings in its configuration */
@@ -97,6 +98,7 @@ struct sherd_member {
     bool is_sealing;      /* likewise */
     bool refuses;         /* likewise ... */
     uint64_t refuses_ms;  /* ... for so long */
+    bool is_serving;      /* as last reported */
     bool is_full;         /* likewise */
     uint64_t full_ms;
     uint8_t pressed_tiers;            /* as last reported */

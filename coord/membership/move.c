@@ -11,6 +11,7 @@ enum {
     REST_MIN_MS = 100, /* between maps that start or freeze moves: every client fetches them */
     REST_MAX_MS = 500,
     ROUND_MS = 5000, /* the rests add up to this while each partition moves once */
+    GENTLENESS = 4,  /* the pace is so many times lower while clients are served */
     BACKOFF_MS = 1000,
     BACKOFF_DOUBLINGS = 6,
 };
@@ -20,6 +21,15 @@ static bool bit_of(const uint8_t *bits, uint16_t i) { return bits[i / 8] >> i % 
 static uint64_t later(uint64_t a_ms, uint64_t b_ms) { return a_ms > b_ms ? a_ms : b_ms; }
 
 static bool is_moving(const struct sherd_partition *p) { return p->move.incarnation != 0; }
+
+/* Each freeze, seal and scan takes time from the clients. Returns by how much to slow down. */
+static int slowdown(const struct sherd_membership *m)
+{
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        if (m->members[i].is_serving && sherd_member_is_alive(&m->members[i], m->now_ms))
+            return GENTLENESS;
+    return 1;
+}
 
 static bool is_any_voter(const struct sherd_partition *p, const bool *nodes, bool value)
 {
@@ -119,7 +129,8 @@ static bool may_freeze(const struct sherd_succession_env *env, uint16_t index)
 static bool plan_freezes(const struct sherd_succession_env *env, struct sherd_move_plan *out)
 {
     uint16_t partitions = env->m->map->partition_count;
-    int most = partitions < SHERD_FROZEN_SHARE ? 1 : partitions / SHERD_FROZEN_SHARE, count = 0;
+    int share = SHERD_FROZEN_SHARE * slowdown(env->m);
+    int most = partitions < share ? 1 : partitions / share, count = 0;
 
     for (uint16_t i = 0; i < partitions && count < most; i++) {
         if (out->steps[i] != SHERD_MOVE_WAIT || !may_freeze(env, i)) continue;
@@ -190,13 +201,14 @@ static bool pick_start(const struct sherd_succession_env *env, uint16_t index, c
     if (m->balance.moving[index] == 0 || is_moving(p) || !is_whole(m, index) ||
         is_any_voter(p, env->alive, false) || m->now_ms < m->moves.partitions[index].until_ms)
         return false;
+
+    int most = SHERD_MOVES_PER_NODE / slowdown(m);
     for (uint32_t rest = m->balance.moving[index]; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         uint16_t from = p->node[slot], to = m->balance.node[index][slot];
 
         if (!usable[to] || !sherd_placement_is_open(&m->map->nodes[to]) ||
-            sherd_partition_slot_of(p, to) >= 0 || busy[from] >= SHERD_MOVES_PER_NODE ||
-            busy[to] >= SHERD_MOVES_PER_NODE)
+            sherd_partition_slot_of(p, to) >= 0 || busy[from] >= most || busy[to] >= most)
             continue;
         busy[from]++;
         busy[to]++;
@@ -336,7 +348,7 @@ void sherd_move_commit(struct sherd_membership *m)
     m->moves.is_planned = false;
     if (resumed == 0 && !has_started) return;
 
-    uint64_t rest_ms = resumed * ROUND_MS / partitions;
+    uint64_t rest_ms = resumed * ROUND_MS * (uint64_t)slowdown(m) / partitions;
 
     if (rest_ms > REST_MAX_MS) rest_ms = REST_MAX_MS;
 

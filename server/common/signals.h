@@ -26,6 +26,7 @@ struct sherd_signals {
     _Atomic uint8_t retained[SHERD_PARTITIONS];         /* coord/map/retained.h */
     struct sherd_frozen frozen;
     _Atomic bool refuses;          /* the store refuses changes, or could not keep a map */
+    _Atomic bool is_serving;       /* clients read or write (server/upkeep/load.h) */
     _Atomic bool is_tight;         /* the process is near `max_memory` */
     _Atomic uint8_t pressed_tiers; /* server/node/pressure.h */
     /* The settings in force, and the share of `max_memory` that repairs may take. */

@@ -129,6 +129,7 @@ static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)
     h->sealed->report.is_sealing = h->sealed->next != NULL;
     h->sealed->report.serial = serial_to_tell(h);
     h->sealed->report.refuses = atomic_load(&h->signals->refuses);
+    h->sealed->report.is_serving = atomic_load(&h->signals->is_serving);
     h->sealed->report.is_full = t->now_ms < atomic_load(&h->signals->full_until_ms);
     h->sealed->report.pressed_tiers = atomic_load(&h->signals->pressed_tiers);
     r.body.data = body;

@@ -604,6 +604,7 @@ static void tick(struct sherd_service *s)
     if (s->node.clock.now_ms < s->tick_ms) return;
     s->tick_ms = s->node.clock.now_ms + SHERD_TICK_MS;
     atomic_fetch_add(&s->signals->ticks, 1);
+    atomic_store(&s->signals->is_serving, sherd_load_is_busy(&s->load, s->node.clock.now_ms));
     if (sherd_bulletin_is_wanted(&s->signals->stats))
         sherd_bulletin_post(&s->signals->stats,
                             sherd_node_stats_json(&s->stats, &sherd_all_rights));
