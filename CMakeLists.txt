@@ -39,6 +39,8 @@ if(SHERD_PROGRAMS)
   pkg_check_modules(LUA REQUIRED IMPORTED_TARGET GLOBAL lua5.1) # what Redis scripts expect
   pkg_check_modules(MHD REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd>=0.9.75)
   pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET GLOBAL gnutls>=3.7) # as libmicrohttpd uses
+  pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET GLOBAL libcrypto) # the hashes of S3
+  pkg_check_modules(EXPAT REQUIRED IMPORTED_TARGET GLOBAL expat)
   pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET GLOBAL cjose)
   pkg_check_modules(CURL REQUIRED IMPORTED_TARGET GLOBAL libcurl)
   pkg_check_modules(MD REQUIRED IMPORTED_TARGET GLOBAL libmd) # SHA-256

@@ -2,7 +2,7 @@ include(CMakePackageConfigHelpers)
 
 # Everything of the client but its logs, compiled once.
 sherd_sources(sources base access net value engine engine/cluster engine/operations engine/raft
-  api api/control api/snapshot api/txn
+  api api/control api/list api/snapshot api/txn
   api/watch)
 list(FILTER sources EXCLUDE REGEX "/base/(log|refusals|test_hooks)\\.c$")
 add_library(sherd_client_objects OBJECT ${sources})

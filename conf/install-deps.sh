@@ -13,7 +13,7 @@ set -eu
 build="gcc libc6-dev cmake ninja-build pkg-config libisal-dev libzmq3-dev libczmq-dev libbsd-dev
     libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev libsodium-dev
     liblua5.1-0-dev libmicrohttpd-dev libgnutls28-dev libcjose-dev libssl-dev
-    libcurl4-openssl-dev libsystemd-dev scdoc dpkg-dev file"
+    libcurl4-openssl-dev libexpat1-dev libsystemd-dev scdoc dpkg-dev file"
 tests="libcmocka-dev clang clang-format clang-tidy libclang-rt-14-dev spin gcovr git patch
     e2fsprogs iproute2 nftables" # network namespaces: tests/chaos/run.sh
 # The clients that the gateway must serve, and the servers that it is compared with.
@@ -21,7 +21,8 @@ demo="curl redis-tools libmemcached-tools"
 tests="$tests $demo redis-server memcached nodejs node-redis python3
     python3-redis python3-django python3-django-redis python3-pymemcache python3-jsonschema
     openapi-specification openssl python3-jwt python3-cryptography tcpdump
-    prometheus python3-yaml zsh man-db etcd-server etcd-client"
+    prometheus python3-yaml zsh man-db etcd-server etcd-client
+    awscli python3-boto3 rclone s3cmd restic"
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
 compare="$compare redis-tools libmemcached-tools wrk python3" # for bench/gateway.py
 

@@ -9,7 +9,7 @@ target_compile_definitions(sherd_gateway_core PRIVATE SHERD_VERSION_TEXT="${PROJ
 target_link_libraries(sherd_gateway_core
   PUBLIC sherd PkgConfig::BSD PkgConfig::JANSSON PkgConfig::LUA PkgConfig::MD PkgConfig::MHD
     PkgConfig::CJOSE PkgConfig::CONFUSE PkgConfig::CURL PkgConfig::GNUTLS
-    PkgConfig::SODIUM PkgConfig::SYSTEMD
+    PkgConfig::CRYPTO PkgConfig::EXPAT PkgConfig::ISAL PkgConfig::SODIUM PkgConfig::SYSTEMD
     Threads::Threads m
   PRIVATE sherd_flags)
 

@@ -17,7 +17,7 @@ enum {
     SHERD_KEY_PREFIX_BYTES = 4,     /* of a key that is not in `default` */
     SHERD_NODES_MAX = 256,          /* of a cluster */
     SHERD_OPEN_EPOCHS_MAX = 16,     /* epochs of one partition since its last clean one */
-    SHERD_KEY_BYTES_MAX = 1052,     /* 1024 of a caller's, and what names a chunk and a namespace */
+    SHERD_KEY_BYTES_MAX = 1064,     /* 1024 of a caller's, and what names a chunk and a namespace */
     SHERD_VALUE_BYTES_MAX = 4 << 20,   /* of what is written at once; larger ones are in chunks */
     SHERD_LARGE_BYTES_MAX = 1 << 30,   /* ... of the whole */
     SHERD_ATTRIBUTES_BYTES_MAX = 8192, /* beside a value */

@@ -29,6 +29,7 @@ bool sherd_namespace_take_rules(struct sherd_namespace *ns, const struct sherd_n
     if (rules & SHERD_RULE_VALUE_MAX) ns->value_bytes_max = from->value_bytes_max;
     if (rules & SHERD_RULE_TTL) ns->ttl_ms = from->ttl_ms;
     if (rules & SHERD_RULE_MIN_SHARDS) ns->min_shards = from->min_shards;
+    if (rules & SHERD_RULE_ORDERED) ns->ordered = from->ordered;
     if (rules & SHERD_RULE_QUOTA) ns->quota_bytes = from->quota_bytes;
     return ns->min_shards != old.min_shards || ns->compress != old.compress ||
            ns->shed_parity != old.shed_parity || ns->value_bytes_max != old.value_bytes_max ||

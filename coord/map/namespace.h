@@ -49,6 +49,7 @@ struct sherd_namespace {
     uint8_t tier;             /* enum sherd_tier */
     uint8_t min_shards;       /* 0: the default, see sherd_namespace_min_shards() */
     uint8_t strategy;         /* enum sherd_strategy */
+    uint8_t ordered;          /* 1: nodes keep an index of its keys in the order of their bytes */
     uint32_t value_bytes_max; /* 0: as large as any */
     uint64_t ttl_ms;          /* of what is written without one; 0: it never expires */
     uint64_t quota_bytes;     /* bounds the sum of its data shards on all nodes; 0: no quota */
@@ -62,7 +63,8 @@ enum sherd_namespace_rule {
     SHERD_RULE_TTL = 8,
     SHERD_RULE_MIN_SHARDS = 16,
     SHERD_RULE_QUOTA = 32,
-    SHERD_RULES_ALL = 63,
+    SHERD_RULE_ORDERED = 64,
+    SHERD_RULES_ALL = 127,
 };
 
 struct sherd_namespaces {

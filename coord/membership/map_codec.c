@@ -17,7 +17,7 @@ enum {
     CLUSTER_OFFSET = 8,
     VERSION_OFFSET = 16,
     PEEK_OFFSET = HEAD_BYTES - 2, /* of partition_count, the last field of the head */
-    NAMESPACE_FIXED_BYTES = 34,
+    NAMESPACE_FIXED_BYTES = 35,
     NODE_FIXED_BYTES = 28,
     MOVE_BYTES = 11,
     SETTINGS_FIXED_BYTES = 4,
@@ -152,6 +152,7 @@ static uint8_t *put_namespace(uint8_t *at, const struct sherd_namespace *ns)
     at = sherd_bytes_put_u8(at, ns->tier);
     at = sherd_bytes_put_u8(at, ns->min_shards);
     at = sherd_bytes_put_u8(at, ns->strategy);
+    at = sherd_bytes_put_u8(at, ns->ordered);
     at = sherd_bytes_put_u64(at, ns->quota_bytes);
     at = sherd_bytes_put_u32(at, ns->value_bytes_max);
     at = sherd_bytes_put_u64(at, ns->ttl_ms);
@@ -355,11 +356,12 @@ static bool is_namespace(const struct sherd_map *map, const struct sherd_namespa
         return ns->id != 0 && ns->k == 0 && ns->m == 0 && ns->kind == 0 && ns->evict == 0 &&
                ns->compress == 0 && ns->shed_parity == 0 && ns->value_bytes_max == 0 &&
                ns->ttl_ms == 0 && ns->tier == 0 && ns->min_shards == 0 && ns->quota_bytes == 0 &&
-               ns->strategy == 0;
+               ns->strategy == 0 && ns->ordered == 0;
     return sherd_namespace_is_name(ns->name) && ns->k >= 1 && ns->k + ns->m <= SHERD_SLOTS_MAX &&
-           ns->compress <= 1 && ns->kind <= SHERD_CACHE && ns->evict <= SHERD_EVICT_SIEVE &&
-           ns->shed_parity <= (ns->kind == SHERD_CACHE) && ns->id < map->namespaces.next_id &&
-           ns->quota_bytes <= INT64_MAX && ns->tier <= SHERD_TIER_MEMORY &&
+           ns->compress <= 1 && ns->ordered <= 1 && ns->kind <= SHERD_CACHE &&
+           ns->evict <= SHERD_EVICT_SIEVE && ns->shed_parity <= (ns->kind == SHERD_CACHE) &&
+           ns->id < map->namespaces.next_id && ns->quota_bytes <= INT64_MAX &&
+           ns->tier <= SHERD_TIER_MEMORY &&
            ns->strategy <= (ns->id == 0 ? SHERD_STRATEGY_ERASURE : SHERD_STRATEGY_RAFT) &&
            sherd_namespace_allows_min_shards(ns, ns->min_shards);
 }
@@ -379,7 +381,10 @@ static void take_namespace(struct sherd_bytes_reader *b, uint16_t format,
         out->tier = sherd_bytes_take_u8(b);
         out->min_shards = sherd_bytes_take_u8(b);
         out->strategy = sherd_bytes_take_u8(b);
+        out->ordered = sherd_bytes_take_u8(b);
         out->quota_bytes = sherd_bytes_take_u64(b);
+    } else {
+        out->ordered = out->k != 0 && out->kind == SHERD_STORE;
     }
     out->value_bytes_max = sherd_bytes_take_u32(b);
     out->ttl_ms = sherd_bytes_take_u64(b);

@@ -55,8 +55,9 @@ enum sherd_message_kind {
     SHERD_NODE = 51,      /* body: a change of the membership; answer RESULT or NACK */
     SHERD_REBALANCE = 52, /* body: pause or resume the planned moves; answer SEALED or NACK */
     /* to a node */
-    SHERD_MIRROR = 53, /* body: a step of the copy of a slot that moves; answer RESULT */
-    SHERD_PAUSE = 54,  /* body: a step of a backup (pause.h); answer RESULT, ACK or NACK */
+    SHERD_MIRROR = 53,       /* body: a step of the copy of a slot that moves; answer RESULT */
+    SHERD_PAUSE = 54,        /* body: a step of a backup (pause.h); answer RESULT, ACK or NACK */
+    SHERD_LIST_ORDERED = 55, /* body: ordered.h; answer RESULT */
     /* answers */
     SHERD_ACK = 32,
     SHERD_NACK = 33,

@@ -45,6 +45,12 @@ extern "C" {
 
 enum { SHERD_NS_MAX = 128, SHERD_NS_NAME_SIZE = 32 }; /* of namespaces; with the closing zero */
 
+/* Added to the number of a namespace, or to 0, it names that namespace's reserved key space, in
+ * which gateways keep their own records. Only gateways and administrators may use it. Its keys may
+ * have any bytes, and no ordinary operation, scan or watch sees them. */
+#define SHERD_NS_RESERVED      (1u << 24)
+#define SHERD_RESERVED_KEY_MAX 1056
+
 struct sherd_client; /* opaque */
 
 /* Identity of a value: the attempt that first proposed it. All zero: no value. */
