@@ -4,7 +4,10 @@
  * (epochs, seals, rebuilds) holds for it. Nodes know every key by one name: in `default`, number 0,
  * that is the caller's key as it is; elsewhere four bytes stand before it that no caller can write:
  * 0, 2, and the namespace's number. A number is never given twice, so what comes late for a
- * namespace that was dropped finds none. */
+ * namespace that was dropped finds none.
+ *
+ * Within each namespace, the keys that begin with 0, 4 are its reserved key space, in which
+ * gateways keep their own records. Any bytes may follow, and they sort as the caller's keys do. */
 #ifndef SHERD_COORD_MAP_NAMESPACE_H
 #define SHERD_COORD_MAP_NAMESPACE_H
 
@@ -20,6 +23,12 @@ enum sherd_own_key {
     SHERD_KEY_CHUNK = 1,     /* chunk.h */
     SHERD_KEY_NAMESPACE = 2, /* a key of another namespace than `default` follows */
     SHERD_KEY_DECISION = 3,  /* decision.h */
+    SHERD_KEY_RESERVED = 4,  /* a key of the reserved key space follows */
+};
+
+enum {
+    SHERD_RESERVED_MARK_BYTES = 2,   /* before a reserved key, within its namespace */
+    SHERD_RESERVED_BYTES_MAX = 1056, /* of a reserved key, without the mark */
 };
 
 enum sherd_namespace_kind {
@@ -115,6 +124,27 @@ static inline struct sherd_bytes sherd_key_within(struct sherd_bytes key)
                                 key.size - SHERD_KEY_PREFIX_BYTES};
 }
 
+/* Whether a key or a prefix, as nodes know it or within its namespace, is in a reserved space. */
+static inline bool sherd_key_is_reserved(struct sherd_bytes key)
+{
+    struct sherd_bytes within = sherd_key_within(key);
+    const uint8_t *b = within.data;
+
+    return within.size >= SHERD_RESERVED_MARK_BYTES && b[0] == SHERD_OWN_KEY &&
+           b[1] == SHERD_KEY_RESERVED;
+}
+
+/* A view of the key as its caller wrote it: without its namespace and the mark of a reserved key.
+ */
+static inline struct sherd_bytes sherd_key_of_caller(struct sherd_bytes key)
+{
+    struct sherd_bytes within = sherd_key_within(key);
+
+    if (!sherd_key_is_reserved(key)) return within;
+    return (struct sherd_bytes){(const uint8_t *)within.data + SHERD_RESERVED_MARK_BYTES,
+                                within.size - SHERD_RESERVED_MARK_BYTES};
+}
+
 /* NULL: there is none of this name, which is padded with zeros. */
 const struct sherd_namespace *sherd_namespaces_named(const struct sherd_namespaces *all,
                                                      const char name[SHERD_NAMESPACE_BYTES_MAX]);
@@ -164,6 +194,10 @@ static inline uint16_t sherd_namespaces_partition_of(const struct sherd_namespac
 
 /* The name that nodes have for the key `within` a namespace; returns its size. */
 size_t sherd_key_in(uint16_t id, struct sherd_bytes within, uint8_t out[SHERD_KEY_BYTES_MAX]);
+
+/* The same for a caller's key or prefix, which may be empty, in one of the two key spaces. */
+size_t sherd_key_in_space(uint16_t id, bool is_reserved, struct sherd_bytes key,
+                          uint8_t out[SHERD_KEY_BYTES_MAX]);
 
 /* Whether a namespace takes no values of this size. */
 static inline bool sherd_rules_forbid(const struct sherd_namespace *rules, uint64_t size)
