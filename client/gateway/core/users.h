@@ -51,6 +51,12 @@ bool gateway_users_is_refreshed(struct gateway *gateway, uint64_t ticket);
  * it is revoked. */
 bool gateway_users_find(struct gateway *gateway, const char *name, struct gateway_login *out);
 
+/* Looks up an S3 access key, and copies its secret. Returns false if no user has it. The login may
+ * be used only once the request's signature is verified. A key that is not found may be that of a
+ * new user: see gateway_users_refresh(). */
+bool gateway_users_find_access_key(struct gateway *gateway, const char *access_key,
+                                   struct gateway_login *out, char secret[SHERD_S3_SECRET_SIZE]);
+
 /* Whether the login may act with `role` on `key` in the namespace `ns`. For a scan, `key` is the
  * prefix of the keys, so an empty one stands for the whole namespace. Without `ns`, only the role
  * is checked. All is allowed on a gateway that has no users. A refusal is counted. */

@@ -18,6 +18,8 @@ enum {
     SHERD_USER_PREFIX_SIZE = 256, /* with the closing zero */
     SHERD_CURVE_KEY_SIZE = 32,    /* in binary */
     SHERD_PASSWORD_HASH_SIZE = 32,
+    SHERD_S3_ACCESS_KEY_SIZE = 21, /* with the closing zero */
+    SHERD_S3_SECRET_SIZE = 41,     /* with the closing zero */
 };
 
 /* Each role may do all that those before it may. The numbers are stored, and sent. */
