@@ -88,6 +88,8 @@ enum cli_option {
     CLI_ACTIVE,
     CLI_NO_WAIT,
     CLI_ENGINE,
+    CLI_ORDERED,
+    CLI_DELIMITER,
 };
 
 /* A set of options, with one bit for each. options.c asserts that it is wide enough. */
@@ -112,8 +114,8 @@ struct cli_options {
     const char *dir, *conf, *seeds, *name, *ns; /* NULL: not given */
     const char *file, *out, *range, *list, *sums, *prefix, *after; /* NULL: not given */
     const char *code, *store, *sync, *compress, *kind, *evict, *shed_parity, *tier;
-    const char *credential, *hosts, *from, *state_dir; /* NULL: not given */
-    const char *etcd_urls, *engine;                    /* NULL: not given */
+    const char *credential, *hosts, *from, *state_dir;    /* NULL: not given */
+    const char *etcd_urls, *engine, *ordered, *delimiter; /* NULL: not given */
     bool secure, yes, tables, metrics, etcd;
     uint64_t timeout_ms; /* 0: not given */
     uint64_t ttl_ms, limit, wait_s, default_ttl_s, interval_ms;

@@ -152,6 +152,10 @@ static const struct row {
     [CLI_NO_WAIT] = {"no-wait", FLAG, FIELD(no_wait), 0, 0, "", "only begin, and return at once"},
     [CLI_ENGINE] = {"engine", TEXT, FIELD(engine), 0, 0, "NAME",
                     "ec (erasure coding; default), or raft (small values, kept in etcd)"},
+    [CLI_ORDERED] = {"ordered", TEXT, FIELD(ordered), 0, 0, "on|off",
+                     "keep an index of the keys in their order (default: on for stores)"},
+    [CLI_DELIMITER] = {"delimiter", TEXT, FIELD(delimiter), 0, 0, "TEXT",
+                       "show keys that contain it as one common prefix, like a folder"},
 };
 /* clang-format on */
 
@@ -159,10 +163,15 @@ _Static_assert(LEN(rows) <= sizeof(cli_option_set) * CHAR_BIT, "cli_option_set i
 
 /* The values that a shell offers for an option. */
 static const char *const choices[LEN(rows)] = {
-    [CLI_STORE] = "disk|memory",      [CLI_SYNC] = "always",
-    [CLI_COMPRESS] = "lz4|none",      [CLI_KIND] = "store|cache",
-    [CLI_EVICT] = "s3fifo|lru|sieve", [CLI_SHED_PARITY] = "on|off",
-    [CLI_TIER] = "disk|memory",       [CLI_ROLE] = "reader|writer|gateway|admin|node",
+    [CLI_STORE] = "disk|memory",
+    [CLI_SYNC] = "always",
+    [CLI_COMPRESS] = "lz4|none",
+    [CLI_KIND] = "store|cache",
+    [CLI_EVICT] = "s3fifo|lru|sieve",
+    [CLI_SHED_PARITY] = "on|off",
+    [CLI_ORDERED] = "on|off",
+    [CLI_TIER] = "disk|memory",
+    [CLI_ROLE] = "reader|writer|gateway|admin|node",
 };
 
 /* Where the text of a row does not fit a command. An option of every command that is named here is

@@ -566,6 +566,13 @@ enum sherd_ns_engine { SHERD_NS_EC, SHERD_NS_RAFT };
 
 #define SHERD_RAFT_VALUE_MAX (256u << 10)
 
+/* An ordered namespace has an index of its keys in the order of their bytes (sherd/list.h). */
+enum sherd_ns_order {
+    SHERD_NS_DEFAULT_ORDER, /* only for sherd_ns_create(): erasure-coded stores are ordered */
+    SHERD_NS_BY_BYTES,
+    SHERD_NS_UNORDERED,
+};
+
 struct sherd_ns {
     char name[SHERD_NS_NAME_SIZE]; /* 1 to 31 of a-z, 0-9, '.', '_', '-'; first a letter or digit */
     uint8_t k, m;                  /* the code; it, kind and evict stay as they are */
@@ -586,6 +593,7 @@ struct sherd_ns {
      * store ends writes with FULL, and a cache evicts. 0: none. */
     uint64_t quota_bytes;
     enum sherd_ns_engine engine; /* stays as it is */
+    enum sherd_ns_order order;
 };
 
 /* The members of struct sherd_ns that sherd_ns_set() can change. */
@@ -596,6 +604,7 @@ enum sherd_ns_rule {
     SHERD_NS_TTL = 8,
     SHERD_NS_MIN_SHARDS = 16,
     SHERD_NS_QUOTA = 32,
+    SHERD_NS_ORDER = 64,
 };
 
 /* All there are, as the newest map the client has says. Waits for one; after a pause, up to 0.4 s
