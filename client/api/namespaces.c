@@ -21,7 +21,8 @@ _Static_assert((int)SHERD_NS_COMPRESS == (int)SHERD_RULE_COMPRESS &&
                    (int)SHERD_NS_VALUE_MAX == (int)SHERD_RULE_VALUE_MAX &&
                    (int)SHERD_NS_TTL == (int)SHERD_RULE_TTL &&
                    (int)SHERD_NS_MIN_SHARDS == (int)SHERD_RULE_MIN_SHARDS &&
-                   (int)SHERD_NS_QUOTA == (int)SHERD_RULE_QUOTA,
+                   (int)SHERD_NS_QUOTA == (int)SHERD_RULE_QUOTA &&
+                   (int)SHERD_NS_ORDER == (int)SHERD_RULE_ORDERED,
                "rules have the same bits");
 _Static_assert((int)SHERD_NS_NAME_SIZE == (int)SHERD_NAMESPACE_BYTES_MAX, "names are as long");
 
@@ -66,7 +67,8 @@ int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], siz
                                 .min_shards = ns->min_shards,
                                 .shards_needed = sherd_namespace_min_shards(ns),
                                 .quota_bytes = ns->quota_bytes,
-                                .engine = (enum sherd_ns_engine)ns->strategy};
+                                .engine = (enum sherd_ns_engine)ns->strategy,
+                                .order = ns->ordered ? SHERD_NS_BY_BYTES : SHERD_NS_UNORDERED};
         for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++)
             if (map->partitions[p].lost && map->partitions[p].k != 0) to->lost++;
         memcpy(to->name, ns->name, sizeof(to->name));
@@ -238,6 +240,12 @@ static uint8_t tier_of(const struct sherd_ns *ns)
     return ns->tier == SHERD_NS_MEMORY ? SHERD_TIER_MEMORY : SHERD_TIER_DISK;
 }
 
+static bool is_ordered(const struct sherd_ns *ns)
+{
+    if (ns->order != SHERD_NS_DEFAULT_ORDER) return ns->order == SHERD_NS_BY_BYTES;
+    return ns->kind == SHERD_NS_STORE && ns->engine == SHERD_NS_EC;
+}
+
 /* -EINVAL: the name is too long to be one. */
 static int describe(const struct sherd_ns *ns, uint8_t action, uint8_t rules,
                     struct sherd_namespace_change *out)
@@ -254,6 +262,7 @@ static int describe(const struct sherd_ns *ns, uint8_t action, uint8_t rules,
                .tier = tier_of(ns),
                .min_shards = ns->min_shards,
                .strategy = (uint8_t)ns->engine,
+               .ordered = is_ordered(ns),
                .value_bytes_max = ns->value_max,
                .ttl_ms = ns->ttl_ms,
                .quota_bytes = ns->quota_bytes}
@@ -283,6 +292,7 @@ int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rul
     int rc = describe(ns, SHERD_NAMESPACE_SET, (uint8_t)rules, &wanted);
 
     if (rules == 0 || rules > SHERD_RULES_ALL) return -EINVAL;
+    if ((rules & SHERD_NS_ORDER) && ns->order == SHERD_NS_DEFAULT_ORDER) return -EINVAL;
     return rc < 0 ? rc : change(c, &wanted, outcome);
 }
 

@@ -14,8 +14,8 @@ void sherd_map_begin(struct sherd_map *map, uint8_t k, uint8_t m, uint16_t parti
     map->namespaces.next_id = 1;
     map->namespaces.count = 1;
     map->partition_count = partitions;
-    map->namespaces.list[0] =
-        (struct sherd_namespace){.name = "default", .partitions = partitions, .k = k, .m = m};
+    map->namespaces.list[0] = (struct sherd_namespace){
+        .name = "default", .partitions = partitions, .k = k, .m = m, .ordered = 1};
     for (uint16_t i = 0; i < partitions; i++) {
         sherd_partition_clear(&map->partitions[i]);
         map->partitions[i].k = k;

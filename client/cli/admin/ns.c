@@ -62,13 +62,14 @@ static uint64_t value_max_of(const struct sherd_ns *ns)
 
 static json_t *json_of(const struct sherd_ns *ns)
 {
-    return json_pack("{s:s, s:s, s:s, s:s, s:b, s:i, s:i, s:s, s:I, s:I, s:s, s:i, s:I}", "name",
-                     ns->name, "engine", engines[ns->engine], "kind", kinds[ns->kind], "evict",
-                     policies[ns->evict], "shed_parity", (int)ns->shed_parity, "k", (int)ns->k, "m",
-                     (int)ns->m, "compress", compressions[ns->compress], "max_value",
-                     (json_int_t)value_max_of(ns), "default_ttl_s", (json_int_t)(ns->ttl_ms / MS),
-                     "tier", tiers[ns->tier - SHERD_NS_DISK], "min_shards", (int)ns->shards_needed,
-                     "quota_bytes", (json_int_t)ns->quota_bytes);
+    return json_pack("{s:s, s:s, s:s, s:s, s:b, s:i, s:i, s:s, s:I, s:I, s:s, s:i, s:I, s:b}",
+                     "name", ns->name, "engine", engines[ns->engine], "kind", kinds[ns->kind],
+                     "evict", policies[ns->evict], "shed_parity", (int)ns->shed_parity, "k",
+                     (int)ns->k, "m", (int)ns->m, "compress", compressions[ns->compress],
+                     "max_value", (json_int_t)value_max_of(ns), "default_ttl_s",
+                     (json_int_t)(ns->ttl_ms / MS), "tier", tiers[ns->tier - SHERD_NS_DISK],
+                     "min_shards", (int)ns->shards_needed, "quota_bytes",
+                     (json_int_t)ns->quota_bytes, "ordered", ns->order == SHERD_NS_BY_BYTES);
 }
 
 /* What namespaces without an expiry of their own follow. The session must have a map. */
@@ -94,16 +95,17 @@ static void print_row(const struct sherd_ns *ns, uint64_t default_ttl_ms)
     if (ns->kind == SHERD_NS_CACHE)
         snprintf(kind, sizeof(kind), "cache, %s%s", policies[ns->evict],
                  ns->shed_parity ? ", sheds" : "");
-    printf("%-31s  %-20s  %-5s  %9s  %-8s  %-9s  %-6s  %-10s  %s\n", ns->name, kind,
+    printf("%-31s  %-20s  %-5s  %9s  %-8s  %-9s  %-6s  %-10s  %-9s  %s\n", ns->name, kind,
            is_raft ? "raft" : code, cli_show_size(size, value_max_of(ns)),
            compressions[ns->compress], ttl, is_raft ? "etcd" : tiers[ns->tier - SHERD_NS_DISK],
-           shards, ns->quota_bytes != 0 ? cli_show_size(quota, ns->quota_bytes) : "none");
+           shards, ns->quota_bytes != 0 ? cli_show_size(quota, ns->quota_bytes) : "none",
+           ns->order == SHERD_NS_BY_BYTES ? "yes" : "no");
 }
 
 static void print_head(void)
 {
     puts("namespace                        kind                  code   max value  compress  "
-         "expires    tier    min shards  quota");
+         "expires    tier    min shards  quota      ordered");
 }
 
 static int show(const struct cli *cli, struct cli_session *s, const struct sherd_ns *ns)
@@ -190,6 +192,19 @@ static int choose_protection(const struct cli *cli, struct sherd_ns *ns)
     return code;
 }
 
+/* 0, or an exit code. */
+static int choose_order(const struct cli *cli, struct sherd_ns *ns)
+{
+    unsigned is_on = 0;
+
+    if (!(cli->options.given & CLI_TAKES(ORDERED))) return 0;
+
+    int code = pick(cli, "ordered", cli->options.ordered, switches, 2, &is_on);
+
+    ns->order = is_on ? SHERD_NS_BY_BYTES : SHERD_NS_UNORDERED;
+    return code;
+}
+
 /* A Raft namespace has no shards, so most options mean nothing to it. 0, or an exit code. */
 static int check_raft(const struct cli *cli)
 {
@@ -205,6 +220,7 @@ static int check_raft(const struct cli *cli)
         {CLI_TIER,        "tier"       },
         {CLI_MIN_SHARDS,  "min-shards" },
         {CLI_QUOTA,       "quota"      },
+        {CLI_ORDERED,     "ordered"    },
     };
     cli_option_set given = cli->options.given;
 
@@ -260,6 +276,7 @@ static int choose(const struct cli *cli, struct sherd_ns *ns)
     if (code == 0 && shed != 0 && kind != SHERD_NS_CACHE)
         code = cli_fail(cli, CLI_USAGE, "--shed-parity on is for caches");
     if (code == 0) code = choose_protection(cli, ns);
+    if (code == 0) code = choose_order(cli, ns);
     if (code != 0) return code;
     ns->kind = (enum sherd_ns_kind)kind;
     ns->evict = (enum sherd_ns_evict)evict;
@@ -314,7 +331,8 @@ static unsigned rules_of(cli_option_set given)
            (given & CLI_TAKES(MAX_VALUE) ? SHERD_NS_VALUE_MAX : 0u) |
            (given & CLI_TAKES(DEFAULT_TTL) ? SHERD_NS_TTL : 0u) |
            (given & CLI_TAKES(MIN_SHARDS) ? SHERD_NS_MIN_SHARDS : 0u) |
-           (given & CLI_TAKES(QUOTA) ? SHERD_NS_QUOTA : 0u);
+           (given & CLI_TAKES(QUOTA) ? SHERD_NS_QUOTA : 0u) |
+           (given & CLI_TAKES(ORDERED) ? SHERD_NS_ORDER : 0u);
 }
 
 static int change(const struct cli *cli, struct cli_session *s, const struct sherd_ns *ns)
@@ -449,6 +467,9 @@ const struct cli_command cli_ns_create = {
         "or more parity shards acknowledges a write only when k + 1 servers hold it; --min-shards\n"
         "changes that number.\n\n"
         "At its --quota, a store refuses writes and a cache evicts. 'sherd du' shows the use.\n\n"
+        "An ordered namespace lists its keys in the order of their bytes, and finds a prefix\n"
+        "without going through all keys. Stores are ordered and caches are not, unless --ordered\n"
+        "says otherwise.\n\n"
         "A cache with --shed-parity on keeps more values. One without its parity cannot be read\n"
         "while a server that holds a part of it is out, and is gone if that server is. Only in\n"
         "memory, not on disk.\n\n"
@@ -462,7 +483,8 @@ const struct cli_command cli_ns_create = {
         "  sherd -n sessions set alice token\n",
     .options = CLI_TAKES(CODE) | CLI_TAKES(KIND) | CLI_TAKES(EVICT) | CLI_TAKES(MAX_VALUE) |
                CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) | CLI_TAKES(SHED_PARITY) |
-               CLI_TAKES(TIER) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA) | CLI_TAKES(ENGINE),
+               CLI_TAKES(TIER) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA) | CLI_TAKES(ENGINE) |
+               CLI_TAKES(ORDERED),
     .words_min = 1,
     .words_max = 1,
     .run = run_create,
@@ -479,7 +501,8 @@ const struct cli_command cli_ns_set = {
         "  sherd ns set sessions --default-ttl 0\n"
         "  sherd ns set logs --quota 20GiB\n",
     .options = CLI_TAKES(MAX_VALUE) | CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) |
-               CLI_TAKES(SHED_PARITY) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA),
+               CLI_TAKES(SHED_PARITY) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA) |
+               CLI_TAKES(ORDERED),
     .words_min = 1,
     .words_max = 1,
     .run = run_set,

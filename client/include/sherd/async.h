@@ -23,6 +23,8 @@ struct sherd_ns_rules {
     uint32_t value_max; /* as in struct sherd_ns */
     uint64_t ttl_ms;
     enum sherd_ns_engine engine;
+    enum sherd_ns_kind kind;
+    bool is_ordered;
 };
 
 /* The rules of a namespace (0: the client's) by the newest map that the client has. Returns false
