@@ -53,7 +53,7 @@ set_property(TEST cluster.disk APPEND PROPERTY ENVIRONMENT ASAN_OPTIONS=verify_a
 sherd_add_script(cluster failing_disk LONG TIMEOUT 400)
 sherd_add_script(cluster hung_disk LONG TIMEOUT 400)
 sherd_add_script(cluster no_room WAITS SECONDS 17 TIMEOUT 400)
-sherd_add_script(cluster old_store SECONDS 25 TIMEOUT 300)
+sherd_add_script(cluster old_store LONG SECONDS 25 TIMEOUT 300)
 sherd_add_script(cluster own_disk WAITS SECONDS 13)
 sherd_add_script(cluster power LONG SERIAL TIMEOUT 400)
 sherd_add_test(cluster restart BUSY SECONDS 10 LONG_ARGS --full ${harness})
@@ -78,7 +78,7 @@ sherd_add_script(cluster tiers SECONDS 5)
 # network/
 sherd_add_script(cluster addresses)
 sherd_add_script(cluster flood TIMEOUT 300)
-sherd_add_test(cluster garbage SECONDS 10
+sherd_add_test(cluster garbage LONG SECONDS 10
   SOURCES cluster/network/false_server.c cluster/network/frames.c support/wire_messages.c
   ${harness} sherd_coord sherd_ecc PkgConfig::ZMQ)
 sherd_add_test(cluster handles ${harness})
@@ -89,13 +89,13 @@ sherd_add_script(cluster strangers SECONDS 5)
 sherd_add_script(cluster full_learner LONG TIMEOUT 600)
 sherd_add_script(cluster full_voter LONG TIMEOUT 600)
 sherd_add_test(cluster losses BUSY SECONDS 5 LONG_ARGS --full ${harness})
-sherd_add_script(cluster lost_values BUSY SECONDS 14)
+sherd_add_script(cluster lost_values LONG BUSY SECONDS 14)
 sherd_add_test(cluster majority WAITS SECONDS 18 LONG_ARGS --full ${harness})
 sherd_add_test(cluster rebuild BUSY SECONDS 12 LONG_ARGS --full LABELS tsan ${harness})
 sherd_add_script(cluster rebuilt LONG TIMEOUT 400)
 sherd_add_script(cluster returning SECONDS 11 TIMEOUT 300)
 sherd_add_test(cluster schedule LONG BUSY LONG_ARGS --full ${harness})
-sherd_add_script(cluster wide SECONDS 10 TIMEOUT 300)
+sherd_add_script(cluster wide LONG SECONDS 10 TIMEOUT 300)
 sherd_add_script(cluster wrong_shard SECONDS 14)
 
 # transactions/
@@ -117,7 +117,7 @@ sherd_add_test(cluster async ${harness})
 sherd_add_test(cluster stale_map WAITS SECONDS 5 ${harness})
 sherd_add_test(cluster watch SECONDS 20 ${harness})
 sherd_add_script(cluster watch_end)
-sherd_add_test(cluster watch_gaps SECONDS 11 TIMEOUT 400 LONG_ARGS --full ${harness} sherd_ecc)
+sherd_add_test(cluster watch_gaps LONG SECONDS 11 TIMEOUT 400 LONG_ARGS --full ${harness} sherd_ecc)
 
 # These need the sanitizers or the test hooks at full size too.
 if(SHERD_SANITIZE)

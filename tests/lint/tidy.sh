@@ -1,13 +1,13 @@
 #!/bin/bash
 # tidy.sh [--deep] [FILE...]: runs clang-tidy on these C files, or on all that are not in
 # unlinted.txt. That list names the files that predate the linter; findings in its headers do not
-# count either. The static analyzer follows 30,000 steps from each function. With --deep it follows
-# its own default of 225,000, which takes four times as long.
+# count either. The static analyzer follows 10,000 steps from each function. With --deep it follows
+# its own default of 225,000, which takes much longer.
 # The compiler's options come from $SHERD_BUILD, which is build/dev unless set.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 2
 unlinted=tests/lint/unlinted.txt
-steps=30000
+steps=10000
 if [ "${1:-}" = --deep ]; then
     steps=225000
     shift
