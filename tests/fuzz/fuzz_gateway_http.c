@@ -1,7 +1,7 @@
 /* fuzz_gateway_http - the HTTP gateway's own parsers. Each input is given to all of them: as a
  * target, a Range, a list of ETags, a Host, base64, a stored value, and a JSON body. */
 #include "client/gateway/http/plan.h"
-#include "client/gateway/http/syntax.h"
+#include "client/gateway/web/syntax.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_target(struct sherd_bytes query)

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/gateway/http/syntax.h"
+#include "client/gateway/web/syntax.h"
 
 enum { NAME_SIZE = 32 };
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "client/gateway/core/jobs.h"
-#include "client/gateway/http/syntax.h"
+#include "client/gateway/web/syntax.h"
 
 struct http_step *http_plan_add(struct http_plan *plan, enum http_step_kind kind)
 {

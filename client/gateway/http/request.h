@@ -11,7 +11,7 @@
 #include "client/gateway/http/access.h"
 #include "client/gateway/http/json.h"
 #include "client/gateway/http/server.h"
-#include "client/gateway/http/syntax.h"
+#include "client/gateway/web/syntax.h"
 
 #define HTTP_LENGTH_UNKNOWN UINT64_MAX
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "client/gateway/core/item.h"
-#include "client/gateway/http/syntax.h"
+#include "client/gateway/web/syntax.h"
 
 struct transaction {
     char id[HTTP_TRANSACTION_ID_SIZE];

@@ -1,4 +1,4 @@
-#include "client/gateway/http/syntax.h"
+#include "client/gateway/web/syntax.h"
 
 #include <arpa/inet.h>
 #include <ctype.h>

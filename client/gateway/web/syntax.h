@@ -1,8 +1,8 @@
 /* syntax.h - parsers for the parts of a request's head that libmicrohttpd leaves to its user.
  *
  * They are pure functions, and accept any bytes. */
-#ifndef SHERD_CLIENT_GATEWAY_HTTP_SYNTAX_H
-#define SHERD_CLIENT_GATEWAY_HTTP_SYNTAX_H
+#ifndef SHERD_CLIENT_GATEWAY_WEB_SYNTAX_H
+#define SHERD_CLIENT_GATEWAY_WEB_SYNTAX_H
 
 #include "client/gateway/core/buffer.h"
 
