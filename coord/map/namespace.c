@@ -33,7 +33,8 @@ bool sherd_namespace_take_rules(struct sherd_namespace *ns, const struct sherd_n
     if (rules & SHERD_RULE_QUOTA) ns->quota_bytes = from->quota_bytes;
     return ns->min_shards != old.min_shards || ns->compress != old.compress ||
            ns->shed_parity != old.shed_parity || ns->value_bytes_max != old.value_bytes_max ||
-           ns->ttl_ms != old.ttl_ms || ns->quota_bytes != old.quota_bytes;
+           ns->ttl_ms != old.ttl_ms || ns->quota_bytes != old.quota_bytes ||
+           ns->ordered != old.ordered;
 }
 
 const struct sherd_namespace *sherd_namespaces_named(const struct sherd_namespaces *all,
@@ -57,4 +58,17 @@ size_t sherd_key_in(uint16_t id, struct sherd_bytes within, uint8_t out[SHERD_KE
     }
     if (within.size != 0) memcpy(out + before, within.data, within.size);
     return before + within.size;
+}
+
+size_t sherd_key_in_space(uint16_t id, bool is_reserved, struct sherd_bytes key,
+                          uint8_t out[SHERD_KEY_BYTES_MAX])
+{
+    static const uint8_t mark[SHERD_RESERVED_MARK_BYTES] = {SHERD_OWN_KEY, SHERD_KEY_RESERVED};
+
+    if (!is_reserved) return sherd_key_in(id, key, out);
+    size_t before = sherd_key_in(id, (struct sherd_bytes){mark, sizeof(mark)}, out);
+
+    SHERD_ASSERT(key.size <= SHERD_KEY_BYTES_MAX - before);
+    if (key.size != 0) memcpy(out + before, key.data, key.size);
+    return before + key.size;
 }
