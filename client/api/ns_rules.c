@@ -18,6 +18,8 @@ bool sherd_ns_rules(struct sherd_client *c, uint32_t ns, struct sherd_ns_rules *
         .value_max = sherd_maps_value_max(found),
         .ttl_ms = sherd_map_default_ttl_ms(map, found),
         .engine = (enum sherd_ns_engine)found->strategy,
+        .kind = (enum sherd_ns_kind)found->kind,
+        .is_ordered = found->ordered != 0,
     };
     return true;
 }
