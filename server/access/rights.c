@@ -146,6 +146,14 @@ static bool is_values_key(struct sherd_bytes key)
            (sherd_chunk_parse(within, &chunk) && is_callers_key(chunk.owner));
 }
 
+static bool may_use_reserved(const struct sherd_rights *rights, struct sherd_bytes key)
+{
+    size_t size = sherd_key_of_caller(key).size;
+
+    return rights->role >= SHERD_ROLE_GATEWAY && sherd_key_is_reserved(key) && size > 0 &&
+           size <= SHERD_RESERVED_BYTES_MAX;
+}
+
 /* Everybody who meets a transaction's write must learn its outcome, which the metadata of its
  * decision record tell. The shards name its keys. */
 static bool may_use_decision(const struct sherd_rights *rights, const struct sherd_request *r,
@@ -162,7 +170,7 @@ static enum sherd_permission check_key(const struct sherd_rights *rights,
 {
     struct sherd_ballot transaction;
 
-    if (is_values_key(r->key))
+    if (is_values_key(r->key) || may_use_reserved(rights, r->key))
         return sherd_rights_has_namespace(rights, sherd_key_namespace(r->key)) ? SHERD_PERMITTED
                                                                                : SHERD_FOREIGN;
     if (sherd_decision_parse(r->key, &transaction) &&
@@ -217,6 +225,7 @@ enum sherd_permission sherd_rights_check(const struct sherd_rights *rights,
 bool sherd_rights_may_see(const struct sherd_rights *rights, struct sherd_bytes key)
 {
     if (rights->role >= SHERD_ROLE_ADMIN) return true;
-    return rights->role >= SHERD_ROLE_READER && is_values_key(key) &&
+    return rights->role >= SHERD_ROLE_READER &&
+           (is_values_key(key) || may_use_reserved(rights, key)) &&
            sherd_rights_has_namespace(rights, sherd_key_namespace(key));
 }
