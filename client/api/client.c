@@ -202,9 +202,23 @@ bool sherd_client_is_key(struct sherd_bytes key)
     return key.size > 0 && key.size <= SHERD_KEY_MAX && *(const uint8_t *)key.data != 0;
 }
 
+bool sherd_client_is_key_in(uint32_t ns, struct sherd_bytes key)
+{
+    if (!sherd_ns_is_reserved(ns)) return sherd_client_is_key(key);
+    return key.size > 0 && key.size <= SHERD_RESERVED_KEY_MAX;
+}
+
+bool sherd_client_is_any_key(struct sherd_bytes within)
+{
+    return sherd_client_is_key(within) ||
+           (sherd_key_namespace(within) == 0 && sherd_key_is_reserved(within) &&
+            sherd_client_is_key_in(SHERD_NS_RESERVED, sherd_key_of_caller(within)));
+}
+
 int sherd_submit(struct sherd_client *c, struct sherd_op *op)
 {
-    if (!sherd_op_kind_is_public(op->kind) || !sherd_client_is_key(op->key)) return -EINVAL;
+    if (!sherd_op_kind_is_public(op->kind) || !sherd_client_is_key_in(op->ns, op->key))
+        return -EINVAL;
     return sherd_engine_submit_counted(c->engine, op);
 }
 

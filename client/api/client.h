@@ -9,6 +9,7 @@
 #include <bsd/sys/queue.h>
 
 #include "client/engine/engine.h"
+#include "client/engine/operations/key_space.h"
 
 enum {
     SHERD_POLL_MS = 20,     /* between two checks of something that does not wake a poll */
@@ -44,6 +45,12 @@ void sherd_client_remove_cleanup(struct sherd_client_cleanup *cleanup);
 
 /* True if callers may use this key. */
 bool sherd_client_is_key(struct sherd_bytes key);
+
+/* The same in the key space that `ns` names. */
+bool sherd_client_is_key_in(uint32_t ns, struct sherd_bytes key);
+
+/* True if this key, as it is within its namespace, is a caller's in either key space. */
+bool sherd_client_is_any_key(struct sherd_bytes within);
 
 /* Polls until the operation has ended. If polling fails, the operation is abandoned. 0, or the
  * negative errno of the poll. */

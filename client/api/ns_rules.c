@@ -9,9 +9,10 @@ bool sherd_ns_rules(struct sherd_client *c, uint32_t ns, struct sherd_ns_rules *
     const struct sherd_engine *engine = sherd_client_engine(c);
     const struct sherd_map *map = sherd_engine_map(engine);
     const struct sherd_namespace *found = sherd_engine_namespace(engine);
+    uint32_t number = sherd_ns_number(ns);
 
-    if (!map || ns > UINT16_MAX + 1U) return false;
-    if (ns != 0) found = sherd_namespaces_numbered(&map->namespaces, (uint16_t)(ns - 1));
+    if (!map || number > UINT16_MAX + 1U) return false;
+    if (number != 0) found = sherd_namespaces_numbered(&map->namespaces, (uint16_t)(number - 1));
     if (!found) return false;
     *out = (struct sherd_ns_rules){
         .number = found->id + 1U,
@@ -21,5 +22,10 @@ bool sherd_ns_rules(struct sherd_client *c, uint32_t ns, struct sherd_ns_rules *
         .kind = (enum sherd_ns_kind)found->kind,
         .is_ordered = found->ordered != 0,
     };
+    if (sherd_ns_is_reserved(ns)) {
+        out->number |= SHERD_NS_RESERVED;
+        out->value_max = SHERD_VALUE_MAX;
+        out->ttl_ms = 0;
+    }
     return true;
 }

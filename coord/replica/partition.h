@@ -87,11 +87,12 @@ static inline bool sherd_partitions_is_replaced(const struct sherd_partitions *a
 }
 
 /* Whether the request is the write of a transaction while those are turned off. A Finish of one
- * that was accepted before is still served. */
+ * that was accepted before is still served, and so are reserved keys, on which gateways depend. */
 static inline bool sherd_partitions_forbids(const struct sherd_partitions *all,
                                             const struct sherd_request *r)
 {
     return sherd_request_has_home(r) && (r->flags & SHERD_ONE_SHOT) == 0 &&
+           !sherd_key_is_reserved(r->key) &&
            !sherd_settings_choose(SHERD_SETTING_ENABLE_TRANSACTIONS, NULL, &all->settings,
                                   &all->configured)
                 .value;

@@ -81,7 +81,7 @@ static uint32_t operation_ms(const struct sherd_txn *t)
 static bool needs_map_for(const struct sherd_txn *t, uint32_t ns)
 {
     const struct sherd_engine *e = sherd_client_engine(t->client);
-    bool are_mixed = t->keys.count > 0 && (t->keys.items[0]->ns == 0) != (ns == 0);
+    bool are_mixed = t->keys.count > 0 && (t->keys.items[0]->ns == 0) != (sherd_ns_number(ns) == 0);
 
     return are_mixed && (!sherd_engine_map(e) || sherd_engine_is_looking(e));
 }
@@ -100,11 +100,15 @@ static int get_item(struct sherd_txn *t, uint32_t ns, struct sherd_bytes key, si
                     struct sherd_txn_item **out)
 {
     uint32_t own = sherd_client_namespace(t->client);
+    uint32_t number = sherd_ns_number(ns);
+    uint8_t marked[SHERD_KEY_BYTES_MAX];
 
-    if (!sherd_client_is_key(key) || t->commit_called || ns > UINT16_MAX) return -EINVAL;
+    if (!sherd_client_is_key_in(ns, key) || t->commit_called || number > UINT16_MAX) return -EINVAL;
     if (needs_map_for(t, ns)) return -ENOTCONN;
+    if (sherd_ns_is_reserved(ns))
+        key = (struct sherd_bytes){marked, sherd_key_in_space(0, true, key, marked)};
     sherd_txn_keys_number(&t->keys, own);
-    return sherd_txn_keys_get(&t->keys, ns ? ns : own, key, value_size, out);
+    return sherd_txn_keys_get(&t->keys, number ? number : own, key, value_size, out);
 }
 
 int sherd_txn_write(struct sherd_txn *t, const struct sherd_op *write)
@@ -192,7 +196,7 @@ static int read_own(const struct sherd_txn_item *item, enum sherd_outcome *outco
 int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcome *outcome,
                   struct sherd_value *value)
 {
-    struct sherd_op op = {.kind = SHERD_OP_GET, .key = key, .tell_deletion = true};
+    struct sherd_op op = {.kind = SHERD_OP_GET, .tell_deletion = true};
     struct sherd_txn_item *item = NULL;
     int rc = wait_to_tell_namespaces_apart(t);
 
@@ -206,6 +210,7 @@ int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcom
     if (t->keys.states[item->index].writes) return read_own(item, outcome, value);
     sherd_txn_deadline_follow_map(&t->deadline, t->client);
     op.ns = item->ns;
+    op.key = item->key;
     op.timeout_ms = operation_ms(t);
     if (sherd_txn_deadline_has_passed(&t->deadline))
         op.outcome = SHERD_TIMEOUT;
@@ -321,11 +326,24 @@ static bool are_enabled(const struct sherd_engine *e)
     return sherd_map_setting(sherd_engine_map(e), SHERD_SETTING_ENABLE_TRANSACTIONS) != 0;
 }
 
+static bool has_only_reserved_keys(const struct sherd_txn *t)
+{
+    for (uint16_t i = 0; i < t->keys.count; i++)
+        if (!sherd_key_is_reserved(t->keys.items[i]->key)) return false;
+    return t->keys.count > 0;
+}
+
+/* Gateways depend on transactions among reserved keys, so the setting does not apply to those. */
+static bool is_allowed(const struct sherd_txn *t)
+{
+    return are_enabled(sherd_client_engine(t->client)) || has_only_reserved_keys(t);
+}
+
 /* The servers refuse a transaction that writes among several keys. They hear of a change first, so
  * it is left to them: this client's map may still say that transactions are off. */
 static bool is_disabled(const struct sherd_txn *t)
 {
-    if (are_enabled(sherd_client_engine(t->client))) return false;
+    if (is_allowed(t)) return false;
     for (uint16_t i = 0; t->keys.count > 1 && i < t->keys.count; i++)
         if (t->keys.states[i].writes) return false;
     return true;
@@ -375,7 +393,7 @@ int sherd_txn_submit(struct sherd_txn *t, sherd_done_fn *done, void *context)
     t->context = context;
     t->start = (struct sherd_alarm){.ring = start_commit, .context = t};
     /* With its namespace at hand no time is spent on a newer map: its operations ask for that. */
-    if (sherd_client_namespace(t->client) != 0 && are_enabled(e))
+    if (sherd_client_namespace(t->client) != 0 && is_allowed(t))
         sherd_engine_set_alarm(e, &t->start, 0);
     else
         sherd_engine_await_map(e, &t->map_wait, operation_ms(t), start_commit, t);
@@ -397,7 +415,7 @@ int sherd_txn_commit(struct sherd_txn *t, enum sherd_outcome *outcome,
     if (rc < 0) return rc;
     *outcome = t->verdict.outcome;
     if (failed_key && *outcome != SHERD_OK && t->verdict.failed_index < t->keys.count)
-        *failed_key = t->keys.items[t->verdict.failed_index]->key;
+        *failed_key = sherd_key_of_caller(t->keys.items[t->verdict.failed_index]->key);
     return 0;
 }
 

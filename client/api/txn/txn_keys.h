@@ -10,9 +10,9 @@
 #include "coord/operation/transaction.h"
 
 struct sherd_txn_item {
-    uint16_t index; /* in the set */
-    uint32_t ns;    /* as in struct sherd_op */
-    struct sherd_bytes key;
+    uint16_t index;           /* in the set */
+    uint32_t ns;              /* as in struct sherd_op, without SHERD_NS_RESERVED */
+    struct sherd_bytes key;   /* within the namespace, so a reserved one has its mark */
     struct sherd_value value; /* to be written, with its attributes and its expiry */
     uint64_t ttl_ms;
     bool deletes;

@@ -18,6 +18,7 @@ static enum sherd_outcome check_rules(const struct sherd_map *map,
     if (!keys->states[index].reads && !keys->states[index].writes) return SHERD_OK;
     if (!ns) return SHERD_NO_NAMESPACE;
     if (ns->strategy == SHERD_STRATEGY_RAFT) return SHERD_UNSUPPORTED;
+    if (sherd_key_is_reserved(item->key)) return SHERD_OK;
     return sherd_rules_forbid(ns, item->value.size) ? SHERD_TOO_BIG : SHERD_OK;
 }
 

@@ -4,6 +4,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/engine/operations/key_space.h"
+
 enum { REPORT_US = 1000000 };
 
 _Static_assert((int)SHERD_USAGE_TAKE == (int)SHERD_OP_TAKE, "the kinds begin with the public ones");
@@ -34,7 +36,7 @@ static struct sherd_usage *usage_of(struct sherd_reporter *r, uint32_t ns)
 void sherd_reporter_count(struct sherd_reporter *r, uint32_t ns, enum sherd_usage_kind kind,
                           enum sherd_outcome outcome, uint64_t begun_us)
 {
-    struct sherd_usage *usage = usage_of(r, ns);
+    struct sherd_usage *usage = usage_of(r, sherd_ns_number(ns));
     uint64_t now_us = r->peers->now_us;
 
     if (usage) sherd_tally_count(&usage->tallies[kind], outcome, now_us - MIN(begun_us, now_us));
@@ -47,10 +49,11 @@ static uint64_t random_below(struct sherd_reporter *r, uint64_t bound)
     return (r->random_state >> 32) * MIN(bound, UINT32_MAX) >> 32;
 }
 
-/* This is reservoir sampling, so a busy client copies hardly any key. */
+/* This is reservoir sampling, so a busy client copies hardly any key. Reserved keys are left out,
+ * because all readers of a namespace see its hot keys. */
 void sherd_reporter_note_key(struct sherd_reporter *r, uint32_t ns, struct sherd_bytes key)
 {
-    struct sherd_usage *usage = usage_of(r, ns);
+    struct sherd_usage *usage = sherd_ns_key_is_own(ns, key) ? NULL : usage_of(r, ns);
 
     if (!usage) return;
 

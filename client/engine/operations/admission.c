@@ -65,8 +65,9 @@ static const struct sherd_namespace *namespace_of(const struct sherd_admission *
 {
     if (a->current->ns_name[0] != '\0' && sherd_op_is_urgent(op))
         return &a->current->map->namespaces.list[0];
-    if (op->ns == 0) return a->current->ns;
-    return sherd_namespaces_numbered(&a->current->map->namespaces, (uint16_t)(op->ns - 1));
+    if (sherd_ns_number(op->ns) == 0) return a->current->ns;
+    return sherd_namespaces_numbered(&a->current->map->namespaces,
+                                     (uint16_t)(sherd_ns_number(op->ns) - 1));
 }
 
 static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sherd_op *user,
@@ -79,14 +80,14 @@ static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sh
     run->user = user;
     run->is_write = plan.is_write;
     run->value = user->value;
-    /* What is sherd's own (a chunk of a value) has no rules: its value has. */
     run->rules = (struct sherd_namespace){0};
-    if (ns && *(const uint8_t *)user->key.data != SHERD_OWN_KEY) {
+    if (ns && !sherd_ns_key_is_own(user->ns, user->key)) {
         run->rules = *ns;
         run->rules.ttl_ms = sherd_map_default_ttl_ms(a->current->map, ns);
     }
     if (ns) run->rules.compress = ns->compress;
-    op->key = (struct sherd_bytes){run->key, sherd_key_in(ns_id, user->key, run->key)};
+    op->key.data = run->key;
+    op->key.size = sherd_key_in_space(ns_id, sherd_ns_is_reserved(user->ns), user->key, run->key);
     op->goal = (uint8_t)plan.goal;
     if (plan.is_task) sherd_transaction_fill_operation(user->context, op);
     op->want_value = plan.want_value;
@@ -173,10 +174,11 @@ bool sherd_admission_can_start(const struct sherd_admission *a)
 static enum sherd_outcome refuse(const struct sherd_admission *a, const struct sherd_op *op,
                                  const struct sherd_namespace *ns)
 {
-    bool is_own = *(const uint8_t *)op->key.data == SHERD_OWN_KEY;
+    bool is_own = sherd_ns_key_is_own(op->ns, op->key);
     uint64_t size = sherd_plan_of(op->kind).is_join ? (uint64_t)op->number : op->value.size;
 
-    if (!ns && (op->ns != 0 || a->current->ns_name[0] != '\0')) return SHERD_NO_NAMESPACE;
+    if (!ns && (sherd_ns_number(op->ns) != 0 || a->current->ns_name[0] != '\0'))
+        return SHERD_NO_NAMESPACE;
     if (ns && !is_own && sherd_rules_forbid(ns, size)) return SHERD_TOO_BIG;
     if (sherd_flow_is_too_late(a->flow, op, sherd_waiting_deadline_us(op),
                                sherd_waiting_timeout_us(a->waiting, op)))

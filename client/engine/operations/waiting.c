@@ -21,8 +21,10 @@ struct sherd_op *sherd_waiting_after(const struct sherd_waiting *w, const struct
 
 int sherd_waiting_add(struct sherd_waiting *w, struct sherd_op *op)
 {
-    if (!sherd_plan_of(op->kind).is_known || op->key.size == 0 || op->ns > UINT16_MAX ||
-        op->key.size > w->key_bytes_max)
+    size_t key_max = sherd_ns_is_reserved(op->ns) ? SHERD_RESERVED_KEY_MAX : w->key_bytes_max;
+
+    if (!sherd_plan_of(op->kind).is_known || op->key.size == 0 ||
+        sherd_ns_number(op->ns) > UINT16_MAX || op->key.size > key_max)
         return -EINVAL;
     if (op->value.size > SHERD_VALUE_MAX || op->attributes.size > SHERD_ATTRIBUTES_MAX)
         return -EMSGSIZE;

@@ -7,6 +7,7 @@
 
 #include <sherd/sherd.h>
 
+#include "client/engine/operations/key_space.h"
 #include "coord/map/decision.h"
 
 /* The owner sets the first group of members and zeroes the rest. */
@@ -27,7 +28,7 @@ static inline bool sherd_op_is_urgent(const struct sherd_op *op)
 {
     struct sherd_ballot id;
 
-    return sherd_decision_parse(op->key, &id);
+    return !sherd_ns_is_reserved(op->ns) && sherd_decision_parse(op->key, &id);
 }
 
 /* Checks an operation and queues it. Returns 0, -EINVAL or -EMSGSIZE. */

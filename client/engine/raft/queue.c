@@ -161,7 +161,7 @@ void sherd_raft_queue_fini(struct sherd_raft_queue *q)
 static bool is_supported(const struct sherd_op *op)
 {
     return sherd_op_kind_is_public(op->kind) && op->kind != SHERD_OP_EXPLAIN &&
-           *(const uint8_t *)op->key.data != SHERD_OWN_KEY;
+           !sherd_ns_key_is_own(op->ns, op->key);
 }
 
 static struct sherd_raft_entry *new_entry(struct sherd_raft_queue *q, struct sherd_op *op,
