@@ -1,0 +1,48 @@
+/* commit.h - writes or removes the head of an object, atomically with its conditions.
+ *
+ * If the head that goes names blobs, the same transaction claims them for the collector. A commit
+ * that loses a race against another writer is repeated. One that ends UNCERTAIN never is. */
+#ifndef SHERD_CLIENT_GATEWAY_S3_STORE_COMMIT_H
+#define SHERD_CLIENT_GATEWAY_S3_STORE_COMMIT_H
+
+#include "client/gateway/s3/store/head.h"
+
+enum s3_commit_refusal {
+    S3_COMMIT_NOT_REFUSED,
+    S3_COMMIT_PRECONDITION,  /* If-Match or If-None-Match does not hold */
+    S3_COMMIT_NO_OBJECT,     /* there is If-Match, but no object */
+    S3_COMMIT_CONSUMED_GONE, /* `consumed` has changed or is gone */
+    S3_COMMIT_CONTENDED,     /* other writers were faster again and again */
+};
+
+/* The caller owns it, and keeps it and what it points to until `done`. Zero it first. */
+struct s3_commit {
+    struct s3_place place;
+    struct sherd_bytes head; /* encoded; empty: remove the object, which is OK if there is none */
+    const char *if_match;    /* the header, or NULL */
+    bool if_absent;          /* If-None-Match: * */
+
+    /* A record that must have this version, and is deleted in the same transaction: the writer's
+     * claim, or the upload. Empty: none. */
+    struct sherd_bytes consumed;
+    struct sherd_version consumed_version;
+    /* If not NULL, this group is claimed too, which frees what the new head does not name. */
+    const struct s3_group *tidied;
+
+    /* Called once, never from within s3_commit_submit(), and may free the commit. After CONFLICT,
+     * `refusal` says why. BAD_VALUE: the present head has an unknown format. */
+    void (*done)(struct s3_commit *commit, enum sherd_outcome outcome);
+    void *context;
+    enum s3_commit_refusal refusal;
+
+    /* For commit.c. */
+    struct s3_key key;
+    struct sherd_op op;
+    struct sherd_txn *txn;
+    uint64_t deadline_ms;
+};
+
+/* Returns 0, or a negative errno, after which `done` is not called. */
+int s3_commit_submit(struct s3_commit *commit);
+
+#endif
