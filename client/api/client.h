@@ -9,7 +9,7 @@
 #include <bsd/sys/queue.h>
 
 #include "client/engine/engine.h"
-#include "client/engine/operations/key_space.h"
+#include "client/value/key_space.h"
 
 enum {
     SHERD_POLL_MS = 20,     /* between two checks of something that does not wake a poll */

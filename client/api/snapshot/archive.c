@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "client/api/client.h"
 #include "client/base/write_all.h"
 #include "coord/base/bytes.h"
 #include "coord/map/namespace.h"
@@ -15,9 +16,10 @@ enum {
     HEADER_BYTES = sizeof(magic) + 4,
     HEAD_BYTES = 23, /* of a record */
     CRC_BYTES = 4,
-    RULES_BYTES = SHERD_NS_NAME_SIZE + 29,
+    RULES_BYTES = SHERD_NS_NAME_SIZE + 30,
+    KEY_BYTES_MAX = SHERD_RESERVED_MARK_BYTES + SHERD_RESERVED_KEY_MAX,
     RECORD_BYTES_MAX =
-        HEAD_BYTES + SHERD_KEY_MAX + SHERD_ATTRIBUTES_MAX + SHERD_VALUE_MAX + CRC_BYTES,
+        HEAD_BYTES + KEY_BYTES_MAX + SHERD_ATTRIBUTES_MAX + SHERD_VALUE_MAX + CRC_BYTES,
     IO_BYTES = 256 << 10,
     HELD_BYTES = 32 << 20,
 };
@@ -34,7 +36,8 @@ static struct sherd_bytes encode_rules(const struct sherd_ns *ns, uint8_t out[RU
                              (uint8_t)ns->engine,
                              ns->compress,
                              ns->shed_parity,
-                             ns->min_shards};
+                             ns->min_shards,
+                             (uint8_t)ns->order};
     uint8_t *at = sherd_bytes_put(out, (struct sherd_bytes){ns->name, sizeof(ns->name)});
 
     at = sherd_bytes_put(at, (struct sherd_bytes){small, sizeof(small)});
@@ -171,6 +174,7 @@ static bool decode_rules(struct sherd_bytes data, struct sherd_ns *ns)
     ns->compress = take_at_most(&in, 1);
     ns->shed_parity = take_at_most(&in, 1);
     ns->min_shards = take_at_most(&in, SHERD_SLOTS_MAX);
+    ns->order = (enum sherd_ns_order)take_at_most(&in, SHERD_NS_UNORDERED);
     ns->value_max = sherd_bytes_take_u32(&in);
     ns->ttl_ms = sherd_bytes_take_u64(&in);
     ns->quota_bytes = sherd_bytes_take_u64(&in);
@@ -200,7 +204,8 @@ static bool take_key(struct sherd_archive_reader *r, const struct sherd_archive_
 
     if (record->ns >= r->ns_count) return false;
     if (record->key.size == 0) return record->kind == SHERD_ARCHIVE_LOST;
-    if (*(const uint8_t *)record->key.data == SHERD_OWN_KEY) return false;
+    if (!sherd_client_is_any_key(record->key)) return false;
+    if (is_large && sherd_key_is_reserved(record->key)) return false;
     if (record->kind != SHERD_ARCHIVE_VALUE) return true;
     if (is_large) r->missing = record->size;
     return record->size <= SHERD_LARGE_MAX && record->data.size == (is_large ? 0 : record->size);
@@ -247,7 +252,7 @@ int sherd_archive_read(struct sherd_archive_reader *r, struct sherd_archive_reco
     size_t key = sherd_bytes_take_u16(&in), attributes = sherd_bytes_take_u16(&in);
     size_t data = sherd_bytes_take_u32(&in), size = HEAD_BYTES + key + attributes + data;
 
-    if (key > SHERD_KEY_MAX || attributes > SHERD_ATTRIBUTES_MAX || data > SHERD_VALUE_MAX)
+    if (key > KEY_BYTES_MAX || attributes > SHERD_ATTRIBUTES_MAX || data > SHERD_VALUE_MAX)
         return refuse(r, "is damaged");
     rc = peek(r, size + CRC_BYTES, &in);
     if (rc < 0) return rc;

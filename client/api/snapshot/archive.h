@@ -23,10 +23,11 @@ enum sherd_archive_kind {
 
 struct sherd_archive_record {
     enum sherd_archive_kind kind;
-    uint16_t ns;   /* the place of the namespace in the archive */
-    uint32_t size; /* of the whole value */
-    uint64_t ms;   /* VALUE: its expiry, or 0; END: the instant */
-    struct sherd_bytes key, attributes, data;
+    uint16_t ns;            /* the place of the namespace in the archive */
+    uint32_t size;          /* of the whole value */
+    uint64_t ms;            /* VALUE: its expiry, or 0; END: the instant */
+    struct sherd_bytes key; /* within the namespace, so a reserved one has its mark */
+    struct sherd_bytes attributes, data;
     const struct sherd_ns *rules; /* NAMESPACE */
 };
 

@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "client/api/completion.h"
+#include "client/api/scanner.h"
 #include "client/api/snapshot/dumper.h"
 #include "client/base/clock.h"
 
@@ -139,23 +140,33 @@ static int copy_page(struct backup *b, uint16_t place, struct sherd_scanner *sca
         rc = sherd_ledger_check(&b->ledger, rc, scan.outcome, b->dumper.namespaces[place].name);
     if (rc == 0) rc = sherd_follower_keep_up(&b->follower);
     for (size_t i = 0; rc == 0 && i < page->count; i++)
-        rc = sherd_dumper_add(&b->dumper, b->dumper.ns_numbers[place], page->keys[i].key,
+        rc = sherd_dumper_add(&b->dumper, sherd_scanner_namespace(scanner), page->keys[i].key,
                               page->keys[i].size);
     return rc < 0 ? rc : sherd_dumper_flush(&b->dumper);
 }
 
-static int copy_namespace(struct backup *b, uint16_t place)
+static int copy_key_space(struct backup *b, uint16_t place, uint32_t ns)
 {
-    const struct sherd_scan_options options = {.ns = b->dumper.ns_numbers[place]};
+    const struct sherd_scan_options options = {.ns = ns};
     struct sherd_scan_page page = {.position = 1};
     struct sherd_scanner *scanner = NULL;
     int rc = sherd_scan_begin(b->client, &options, 0, &scanner);
 
-    b->has_lost_partitions[place] = false;
     while (rc == 0 && page.position != 0)
         rc = copy_page(b, place, scanner, &page);
     sherd_scan_end(scanner);
     return rc;
+}
+
+static int copy_namespace(struct backup *b, uint16_t place)
+{
+    uint32_t number = b->dumper.ns_numbers[place];
+
+    b->has_lost_partitions[place] = false;
+
+    int rc = copy_key_space(b, place, number);
+
+    return rc < 0 ? rc : copy_key_space(b, place, number | SHERD_NS_RESERVED);
 }
 
 /* ---- changes ---- */
@@ -173,8 +184,9 @@ static int copy_written(struct backup *b)
     while (rc == 0 && sherd_bytes_left(&in) > 0) {
         struct sherd_written written = sherd_written_take(&in);
 
-        rc = sherd_dumper_add(&b->dumper, sherd_key_namespace(written.key) + 1U,
-                              sherd_key_within(written.key), written.size);
+        rc = sherd_dumper_add(&b->dumper,
+                              sherd_ns_of_key(sherd_key_namespace(written.key) + 1U, written.key),
+                              sherd_key_of_caller(written.key), written.size);
     }
     if (rc == 0) rc = sherd_dumper_flush(&b->dumper);
     sherd_key_set_clear(&keys);

@@ -10,7 +10,7 @@ static uint16_t place_of(const struct sherd_dumper *d, uint32_t ns)
 {
     uint16_t place = 0;
 
-    while (place < d->ns_count && d->ns_numbers[place] != ns)
+    while (place < d->ns_count && d->ns_numbers[place] != sherd_ns_number(ns))
         place++;
     return place;
 }
@@ -24,8 +24,12 @@ int sherd_dumper_write(struct sherd_dumper *d, struct sherd_archive_record recor
 static int write_key(struct sherd_dumper *d, enum sherd_archive_kind kind,
                      const struct sherd_op *read)
 {
+    uint8_t key[SHERD_KEY_BYTES_MAX];
     struct sherd_archive_record record = {
-        .kind = kind, .ns = place_of(d, read->ns), .key = read->key};
+        .kind = kind,
+        .ns = place_of(d, read->ns),
+        .key = {key, sherd_key_in_space(0, sherd_ns_is_reserved(read->ns), read->key, key)},
+    };
 
     if (kind == SHERD_ARCHIVE_DELETE && !d->ledger->is_in_changes) return 0;
     if (kind == SHERD_ARCHIVE_VALUE) {
@@ -142,7 +146,8 @@ static int take_read(struct sherd_dumper *d, struct sherd_op *read)
         if (rc < 0) return rc;
     }
     supersede_opened(d, read);
-    if (read->outcome == SHERD_TOO_BIG && read->large != 0) return open_large(d, read);
+    if (read->outcome == SHERD_TOO_BIG && read->large != 0 && !sherd_ns_is_reserved(read->ns))
+        return open_large(d, read);
     switch (read->outcome) {
     case SHERD_OK: return write_key(d, SHERD_ARCHIVE_VALUE, read);
     case SHERD_NOT_FOUND: return write_key(d, SHERD_ARCHIVE_DELETE, read);

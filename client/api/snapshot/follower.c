@@ -38,7 +38,7 @@ static bool take_keys(struct sherd_followed *node, struct sherd_bytes body)
     while (sherd_bytes_left(&in) > 0) {
         struct sherd_written written = sherd_written_take(&in);
 
-        if (in.broken || !sherd_client_is_key(sherd_key_within(written.key))) return false;
+        if (in.broken || !sherd_client_is_any_key(sherd_key_within(written.key))) return false;
         if (sherd_key_set_add(&node->owner->written, written) < 0) node->owner->lacks_memory = true;
     }
     node->votes = (flags & SHERD_PAUSE_VOTES) != 0;

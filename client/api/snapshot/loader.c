@@ -2,6 +2,7 @@
 
 #include <sherd/async.h>
 
+#include "client/value/key_space.h"
 #include "coord/base/bytes.h"
 
 enum { RETRIES = 3 };
@@ -39,6 +40,7 @@ static struct sherd_bytes keep(struct sherd_loader *l, struct sherd_bytes bytes)
     return (struct sherd_bytes){copy, bytes.size};
 }
 
+/* The key of `write` is as the archive has it. */
 static int add(struct sherd_loader *l, struct sherd_op write)
 {
     size_t size = write.key.size + write.attributes.size + write.value.size;
@@ -46,7 +48,8 @@ static int add(struct sherd_loader *l, struct sherd_op write)
     int rc = fits ? 0 : sherd_loader_flush(l);
 
     if (rc < 0) return rc;
-    write.key = keep(l, write.key);
+    write.ns = sherd_ns_of_key(write.ns, write.key);
+    write.key = keep(l, sherd_key_of_caller(write.key));
     write.attributes = keep(l, write.attributes);
     write.value = keep(l, write.value);
     l->writes[l->count++] = write;

@@ -54,12 +54,16 @@ static int check_target(struct sherd_targets *t, const struct sherd_ns *wanted)
     int rc = find_number(t, ns->name, &options.ns);
 
     if (rc == 0) rc = sherd_scan_keys(t->client, &options, note_key, &has_keys, &outcome);
+    if (rc == 0 && !has_keys && outcome == SHERD_OK) {
+        options.ns |= SHERD_NS_RESERVED;
+        rc = sherd_scan_keys(t->client, &options, note_key, &has_keys, &outcome);
+    }
     if (rc < 0 || !has_keys) return sherd_ledger_check(t->ledger, rc, outcome, ns->name);
-    return sherd_ledger_fail(
-        t->ledger, SHERD_CONFLICT,
-        "nothing changed: namespace %s has keys; delete them first, or restore "
-        "only other namespaces",
-        ns->name);
+    return sherd_ledger_fail(t->ledger, SHERD_CONFLICT,
+                             "nothing changed: namespace %s has %s; delete them first, or restore "
+                             "only other namespaces",
+                             ns->name,
+                             sherd_ns_is_reserved(options.ns) ? "S3 buckets or objects" : "keys");
 }
 
 /* ---- creation ---- */
@@ -94,6 +98,7 @@ static int create(struct sherd_targets *t, const struct sherd_ns *wanted)
         ns.kind = wanted->kind;
         ns.evict = wanted->evict;
         ns.tier = wanted->tier;
+        ns.order = wanted->order;
     }
     do
         rc = sherd_ns_create(t->client, &ns, &outcome);
@@ -130,6 +135,7 @@ static int set_rules(struct sherd_targets *t, struct sherd_ns wanted)
     if (ns->value_max != wanted.value_max) rules |= SHERD_NS_VALUE_MAX;
     if (ns->ttl_ms != wanted.ttl_ms) rules |= SHERD_NS_TTL;
     if (ns->quota_bytes != wanted.quota_bytes) rules |= SHERD_NS_QUOTA;
+    if (wanted.engine == SHERD_NS_EC && ns->order != wanted.order) rules |= SHERD_NS_ORDER;
     /* A number of shards means something else under another code. */
     if (ns->min_shards != wanted.min_shards && ns->k == wanted.k && ns->m == wanted.m)
         rules |= SHERD_NS_MIN_SHARDS;
@@ -192,21 +198,27 @@ static bool delete_key(void *context, const struct sherd_scanned *key)
     return e->rc == 0 && e->op.outcome == SHERD_OK;
 }
 
+static int empty_key_space(struct sherd_targets *t, uint32_t ns)
+{
+    const struct sherd_scan_options options = {.ns = ns};
+    struct emptying e = {
+        .client = t->client, .op = {.kind = SHERD_OP_DELETE, .ns = ns}
+    };
+    enum sherd_outcome outcome = SHERD_OK;
+    int rc = sherd_scan_keys(t->client, &options, delete_key, &e, &outcome);
+
+    return sherd_ledger_check(t->ledger, rc < 0 ? rc : e.rc,
+                              outcome != SHERD_OK ? outcome : e.op.outcome, NULL);
+}
+
 int sherd_targets_empty(struct sherd_targets *t)
 {
     int rc = 0;
 
     for (size_t i = 0; rc == 0 && i < SHERD_NS_MAX; i++) {
-        const struct sherd_scan_options options = {.ns = t->numbers[i]};
-        struct emptying e = {
-            .client = t->client, .op = {.kind = SHERD_OP_DELETE, .ns = options.ns}
-        };
-        enum sherd_outcome outcome = SHERD_OK;
-
-        if (options.ns == 0) continue;
-        rc = sherd_scan_keys(t->client, &options, delete_key, &e, &outcome);
-        rc = sherd_ledger_check(t->ledger, rc < 0 ? rc : e.rc,
-                                outcome != SHERD_OK ? outcome : e.op.outcome, NULL);
+        if (t->numbers[i] == 0) continue;
+        rc = empty_key_space(t, t->numbers[i]);
+        if (rc == 0) rc = empty_key_space(t, t->numbers[i] | SHERD_NS_RESERVED);
     }
     return rc;
 }

@@ -32,6 +32,12 @@ static int visit_stores(struct sherd_client *client, store_visitor *visit, void 
     return rc;
 }
 
+/* Whether a scan has been through all partitions that are not lost. */
+static bool has_ended(enum sherd_outcome outcome)
+{
+    return outcome == SHERD_OK || outcome == SHERD_LOST;
+}
+
 struct count {
     struct cli_losses *losses;
     uint64_t until_ms;
@@ -50,12 +56,14 @@ static bool count_key(void *context, const struct sherd_scanned *key)
 static int count_in(struct sherd_client *client, const char *name, uint32_t ns, void *context,
                     enum sherd_outcome *outcome)
 {
-    const struct sherd_scan_options options = {.ns = ns};
+    const struct sherd_scan_options options = {.ns = ns}, reserved = {.ns = ns | SHERD_NS_RESERVED};
     struct count *c = context;
     struct cli_losses *losses = c->losses;
     uint64_t before = losses->values;
     int rc = sherd_scan_keys(client, &options, count_key, c, outcome);
 
+    if (rc == 0 && !c->is_late && has_ended(*outcome))
+        rc = sherd_scan_keys(client, &reserved, count_key, c, outcome);
     if (c->is_late) *outcome = SHERD_TIMEOUT;
     if (losses->values == before) return rc;
     memcpy(losses->namespaces[losses->namespace_count].name, name, SHERD_NS_NAME_SIZE);
@@ -81,6 +89,9 @@ static int delete_in(struct sherd_client *client, const char *name, uint32_t ns,
     int rc = sherd_delete_lost(client, ns, &deleted, outcome);
 
     (void)name;
+    *total += deleted;
+    if (rc < 0 || !has_ended(*outcome)) return rc;
+    rc = sherd_delete_lost(client, ns | SHERD_NS_RESERVED, &deleted, outcome);
     *total += deleted;
     return rc;
 }

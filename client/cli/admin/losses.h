@@ -1,5 +1,6 @@
 /* losses.h - the single values that are LOST, in all namespaces: `status` counts them, and
- * `recover --accept-loss` deletes them. Both mean the keys that `scan --lost` lists. */
+ * `recover --accept-loss` deletes them. Both mean the keys that `scan --lost` lists, and those of
+ * the reserved key spaces. */
 #ifndef SHERD_CLIENT_CLI_ADMIN_LOSSES_H
 #define SHERD_CLIENT_CLI_ADMIN_LOSSES_H
 

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "client/engine/operations/key_space.h"
+#include "client/value/key_space.h"
 
 enum { REPORT_US = 1000000 };
 

@@ -7,7 +7,7 @@
 
 #include <sherd/sherd.h>
 
-#include "client/engine/operations/key_space.h"
+#include "client/value/key_space.h"
 #include "coord/map/decision.h"
 
 /* The owner sets the first group of members and zeroes the rest. */

@@ -2,8 +2,8 @@
  *
  * Callers name a reserved key by SHERD_NS_RESERVED in `ns`. The library's own operations may
  * instead give the key as it is within its namespace, with its mark (coord/map/namespace.h). */
-#ifndef SHERD_CLIENT_ENGINE_OPERATIONS_KEY_SPACE_H
-#define SHERD_CLIENT_ENGINE_OPERATIONS_KEY_SPACE_H
+#ifndef SHERD_CLIENT_VALUE_KEY_SPACE_H
+#define SHERD_CLIENT_VALUE_KEY_SPACE_H
 
 #include <sherd/sherd.h>
 
@@ -26,11 +26,10 @@ static inline bool sherd_ns_key_is_own(uint32_t ns, struct sherd_bytes key)
     return sherd_ns_is_reserved(ns) || *(const uint8_t *)key.data == SHERD_OWN_KEY;
 }
 
-/* Sets `ns` and `key` as a caller would, for a key as it is within the namespace `number`. */
-static inline void sherd_op_set_key(struct sherd_op *op, uint32_t number, struct sherd_bytes within)
+/* The `ns` that goes with sherd_key_of_caller(key), if the key is in the namespace `number`. */
+static inline uint32_t sherd_ns_of_key(uint32_t number, struct sherd_bytes key)
 {
-    op->ns = sherd_key_is_reserved(within) ? number | SHERD_NS_RESERVED : number;
-    op->key = sherd_key_of_caller(within);
+    return sherd_key_is_reserved(key) ? number | SHERD_NS_RESERVED : number;
 }
 
 #endif
