@@ -20,6 +20,9 @@ struct gateway {
     uint64_t started_ms; /* by gateway_now_ms() */
     struct sherd_conf_gateway settings;
     struct gateway_users *users;   /* NULL: clients need not sign in */
+    struct gateway_users *roster;  /* the same, but also set if only S3 needs users */
+    const char *s3_domain;         /* BUCKET.DOMAIN names a bucket; it may be NULL */
+    uint64_t s3_upload_idle_ms;    /* a multipart upload is aborted after so long a pause */
     struct gateway_tls *tls;       /* NULL: connections are not encrypted */
     struct gateway_tokens *tokens; /* NULL: no token is accepted */
     struct gateway_meters *meters; /* NULL: no metrics are served */

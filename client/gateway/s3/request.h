@@ -14,12 +14,12 @@
 #include <sherd/async.h>
 
 #include "client/gateway/core/users.h"
+#include "client/gateway/s3/auth/body.h"
 #include "client/gateway/s3/bucket.h"
 #include "client/gateway/s3/xml.h"
 #include "client/gateway/web/request.h"
 
 struct s3_request;
-struct s3_payload;
 
 typedef void s3_step_fn(struct s3_request *r);
 
@@ -29,8 +29,7 @@ struct s3_handler {
     const char *xml_root; /* the body is XML with this root, or empty; see `xml` */
     s3_step_fn *begin;    /* before the body is read, and before 100 Continue */
     /* Takes all of a decoded part of the body, which is valid only during the call and is not yet
-     * verified. If it waits, no more is read until it resumes, but the rest of what was already
-     * read (below 256 KiB) may still be given to it. */
+     * verified. It is not called while the request waits. */
     void (*receive)(struct s3_request *r, struct sherd_bytes part);
     /* Called after the body, once the request does not wait, and only if the length and all
      * signatures and checksums hold. It must lead to a reply. */
@@ -51,10 +50,10 @@ struct s3_request {
     bool is_head;
     struct sherd_bytes query; /* still encoded */
     struct s3_bucket bucket;
-    struct sherd_bytes key;     /* decoded and valid UTF-8; empty in a request for a bucket */
-    uint64_t length;            /* of the decoded body, or WEB_LENGTH_UNKNOWN */
-    struct s3_payload *payload; /* in `run`, it has the body's digests */
-    struct s3_xml *xml;         /* from `run` on; NULL if the body was empty */
+    struct sherd_bytes key; /* decoded and valid UTF-8; empty in a request for a bucket */
+    uint64_t length;        /* of the decoded body, or WEB_LENGTH_UNKNOWN */
+    struct s3_body *body;   /* in `run`, it has the body's digests */
+    struct s3_xml *xml;     /* from `run` on; NULL if the body was empty */
 
     /* For the metrics. */
     const char *kind;
@@ -133,6 +132,7 @@ void s3_reply_header(struct s3_request *r, const char *name, const char *format,
 bool s3_fail(struct s3_request *r, enum s3_error error);
 bool s3_fail_with(struct s3_request *r, enum s3_error error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+bool s3_fail_refusal(struct s3_request *r, const struct s3_refusal *refusal);
 bool s3_fail_outcome(struct s3_request *r, enum sherd_outcome outcome);
 
 #endif

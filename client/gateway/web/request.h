@@ -28,6 +28,12 @@ struct web_request {
     bool is_late; /* it began after SIGTERM */
 
     /* For daemon.c. */
+    struct {
+        bool (*is_ready)(struct web_request *r);
+        void (*again)(struct web_request *r);
+        uint64_t due_ms;
+        LIST_ENTRY(web_request) link;
+    } poll;
     enum { WEB_NEW, WEB_ROUTED, WEB_BEGUN, WEB_BODY, WEB_REPLY } phase;
 };
 
@@ -46,6 +52,11 @@ bool web_request_read_length(struct web_request *r);
 /* Both may be called repeatedly. */
 void web_request_wait(struct web_request *r);
 void web_request_resume(struct web_request *r);
+
+/* Waits until `is_ready` returns true, or for 2 s, and then resumes and calls `again`. It is for
+ * what another thread brings about, such as a newer list of users. */
+void web_request_poll(struct web_request *r, bool (*is_ready)(struct web_request *r),
+                      void (*again)(struct web_request *r));
 
 /* Counts more or less memory against the limit of the process, until the request ends. Holding
  * returns false, and counts nothing, beyond that limit. */
