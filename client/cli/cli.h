@@ -75,6 +75,7 @@ enum cli_option {
     CLI_ATTR,
     CLI_VERIFY,
     CLI_ROLE,
+    CLI_S3,
     CLI_TABLES,
     CLI_METRICS,
     CLI_INTERVAL,
@@ -108,7 +109,7 @@ struct cli_attributes {
 
 struct cli_options {
     bool json, help, version, watch, accept_loss, gateway, purge, existing, lost, verify;
-    bool null;
+    bool null, s3;
     unsigned questions;                         /* how often -h, --help or --version was given */
     cli_option_set given;                       /* CLI_TAKES() of what the command line has */
     const char *dir, *conf, *seeds, *name, *ns; /* NULL: not given */
