@@ -413,13 +413,14 @@ SHERD_API int sherd_txn_list(struct sherd_client *c,
 SHERD_API int sherd_txn_resolve(struct sherd_client *c, struct sherd_version txn, bool *committed,
                                 unsigned *keys, enum sherd_outcome *outcome);
 
-/* Keys that begin with `prefix` (empty: all) and have a value, in no particular order but always
- * the same: `after` is the last key of an earlier scan, for the next one to go on (empty: from the
- * beginning; what is no key: -EINVAL). Each is read linearizably, the whole is no snapshot; a key
- * that has a value all the time is there. `each` returns false to stop. Deadline: of each page.
- * LOST: keys whose values are lost were left out, or partitions are lost; all other keys were
- * handed out, and sherd_scan_keys() names the former. NO_QUORUM: for twice that time too few
- * nodes answered to tell that no key is missing; the last key handed out is one to go on after. */
+/* Keys that begin with `prefix` (empty: all) and have a value, in the order of their bytes if the
+ * namespace is ordered, and else in one that is always the same: `after` is the last key of an
+ * earlier scan, for the next one to go on (empty: from the beginning; what is no key: -EINVAL).
+ * Each is read linearizably, the whole is no snapshot; a key that has a value all the time is
+ * there. `each` returns false to stop. Deadline: of each page. LOST: keys whose values are lost
+ * were left out, or partitions are lost; all other keys were handed out, and sherd_scan_keys()
+ * names the former. NO_QUORUM: for twice that time too few nodes answered to tell that no key is
+ * missing; the last key handed out is one to go on after. */
 SHERD_API int sherd_scan(struct sherd_client *c, struct sherd_bytes prefix,
                          struct sherd_bytes after,
                          bool (*each)(void *context, struct sherd_bytes key, uint64_t size),
@@ -428,12 +429,16 @@ SHERD_API int sherd_scan(struct sherd_client *c, struct sherd_bytes prefix,
 struct sherd_scan_options {
     uint32_t ns;                      /* by sherd_ns_find(); 0: the client's namespace */
     struct sherd_bytes prefix, after; /* as for sherd_scan() */
+    /* If not empty, keys are rolled up into common prefixes as in sherd/list.h. Only for
+     * sherd_scan_keys(), which then ends with UNSUPPORTED if the namespace is not ordered. */
+    struct sherd_bytes delimiter;
 };
 
 struct sherd_scanned {
     struct sherd_bytes key; /* valid until `each` returns */
     uint64_t size;          /* of the value; 0 if it is lost */
     bool is_lost;           /* the value, or a chunk of it, is lost: reading it ends with LOST */
+    bool is_prefix;         /* `key` is a common prefix, which has no value of its own */
 };
 
 /* As sherd_scan(), but also hands out the keys whose values are lost. The outcome is LOST only if
