@@ -1,0 +1,182 @@
+#include "client/gateway/s3/store/commit.h"
+
+#include <errno.h>
+#include <sherd/async.h>
+
+#include "client/gateway/core/loop.h"
+#include "client/gateway/s3/store/claim.h"
+#include "client/gateway/s3/store/conditions.h"
+
+enum { CONTENTION_MS = 10000 }; /* for how long a commit that loses races is repeated */
+
+static void on_read(struct sherd_op *op);
+
+static void refuse(struct s3_commit *c, enum s3_commit_refusal refusal)
+{
+    c->refusal = refusal;
+    c->done(c, SHERD_CONFLICT);
+}
+
+/* Ends the commit if its next step could not be begun. */
+static void check(struct s3_commit *c, int rc)
+{
+    if (rc < 0) c->done(c, rc == -ENOMEM ? SHERD_NO_MEMORY : SHERD_BAD_ARGUMENT);
+}
+
+static void prepare(struct s3_commit *c, enum sherd_op_kind kind, void (*done)(struct sherd_op *op))
+{
+    c->op = (struct sherd_op){
+        .kind = kind, .ns = c->place.ns, .key = s3_key_view(&c->key), .done = done, .context = c};
+}
+
+static int read_head(struct s3_commit *c)
+{
+    prepare(c, SHERD_OP_GET, on_read);
+    c->op.tell_deletion = true;
+    return sherd_submit(c->place.client, &c->op);
+}
+
+static void repeat(struct s3_commit *c)
+{
+    if (gateway_now_ms() >= c->deadline_ms)
+        refuse(c, S3_COMMIT_CONTENDED);
+    else
+        check(c, read_head(c));
+}
+
+/* ---- One key: neither the old nor the new head names blobs ---- */
+
+static bool is_alone(const struct s3_commit *c) { return c->consumed.size == 0 && !c->tidied; }
+
+static void on_written(struct sherd_op *op)
+{
+    struct s3_commit *c = op->context;
+    enum sherd_outcome outcome = op->outcome;
+
+    sherd_value_fini(&op->result);
+    if (outcome == SHERD_CONFLICT && c->if_absent && !c->if_match)
+        refuse(c, S3_COMMIT_PRECONDITION);
+    else if (outcome == SHERD_CONFLICT || outcome == SHERD_NOT_FOUND || outcome == SHERD_LOST)
+        repeat(c);
+    else
+        c->done(c, outcome);
+}
+
+/* `expect` is NULL if there must be no head yet. */
+static int write_alone(struct s3_commit *c, const struct sherd_version *expect)
+{
+    enum sherd_op_kind kind = expect ? SHERD_OP_CAS : SHERD_OP_ADD;
+
+    prepare(c, c->head.size == 0 ? SHERD_OP_REMOVE : kind, on_written);
+    c->op.value = c->head;
+    c->op.use_expect = c->head.size == 0;
+    if (expect) c->op.expect = *expect;
+    return sherd_submit(c->place.client, &c->op);
+}
+
+/* ---- A transaction ---- */
+
+static void on_consumed_read(struct sherd_op *op)
+{
+    struct s3_commit *c = op->context;
+    struct sherd_version found = op->result.version, wanted = c->consumed_version;
+
+    if (op->outcome != SHERD_OK && op->outcome != SHERD_NOT_FOUND)
+        c->done(c, op->outcome);
+    else if (op->outcome == SHERD_OK && found.clock == wanted.clock &&
+             found.client == wanted.client && found.epoch == wanted.epoch)
+        repeat(c);
+    else
+        refuse(c, S3_COMMIT_CONSUMED_GONE);
+}
+
+static void on_transacted(void *context, enum sherd_outcome outcome)
+{
+    struct s3_commit *c = context;
+
+    sherd_txn_end(c->txn);
+    c->txn = NULL;
+    if (outcome != SHERD_CONFLICT) {
+        c->done(c, outcome);
+    } else if (c->consumed.size == 0) {
+        repeat(c);
+    } else {
+        prepare(c, SHERD_OP_LOOK, on_consumed_read);
+        c->op.key = c->consumed;
+        check(c, sherd_submit(c->place.client, &c->op));
+    }
+}
+
+/* c->op is the read of the old head. `replaced` is its group, if it has one. */
+static int transact(struct s3_commit *c, const struct s3_group *replaced)
+{
+    uint64_t now_ms = sherd_now_ms(c->place.client);
+    struct sherd_op write = {.kind = c->head.size > 0 ? SHERD_OP_SET : SHERD_OP_DELETE,
+                             .ns = c->place.ns,
+                             .key = s3_key_view(&c->key),
+                             .value = c->head};
+    int rc = sherd_txn_begin(c->place.client, 0, &c->txn);
+
+    if (rc < 0) return rc;
+    rc = sherd_txn_expect(c->txn, &c->op);
+    if (rc == 0) rc = sherd_txn_write(c->txn, &write);
+    if (rc == 0 && c->consumed.size > 0)
+        rc = s3_txn_consume(c->txn, c->place.ns, c->consumed, c->consumed_version);
+    if (rc == 0 && c->tidied) rc = s3_txn_claim(c->txn, &c->place, *c->tidied, now_ms);
+    if (rc == 0 && replaced) rc = s3_txn_claim(c->txn, &c->place, *replaced, now_ms + S3_CLAIM_MS);
+    if (rc == 0) rc = sherd_txn_submit(c->txn, on_transacted, c);
+    if (rc < 0) {
+        sherd_txn_end(c->txn);
+        c->txn = NULL;
+    }
+    return rc;
+}
+
+/* ---- The decision ---- */
+
+static void decide(struct s3_commit *c, const struct s3_head *old, struct sherd_version version)
+{
+    bool has_blobs = old && old->manifest.size > 0;
+
+    if (c->if_match && !old)
+        refuse(c, S3_COMMIT_NO_OBJECT);
+    else if (old &&
+             (c->if_absent || (c->if_match && !s3_etag_is_listed(c->if_match, old->etag, false))))
+        refuse(c, S3_COMMIT_PRECONDITION);
+    else if (has_blobs || !is_alone(c))
+        check(c, transact(c, has_blobs ? &old->group : NULL));
+    else if (!old && c->head.size == 0)
+        c->done(c, SHERD_OK);
+    else
+        check(c, write_alone(c, old ? &version : NULL));
+}
+
+static void on_read(struct sherd_op *op)
+{
+    struct s3_commit *c = op->context;
+    struct sherd_value found = op->result;
+    struct s3_head old;
+
+    op->result = (struct sherd_value){.version = found.version};
+    if (op->outcome == SHERD_NOT_FOUND)
+        decide(c, NULL, found.version);
+    else if (op->outcome == SHERD_LOST && found.version.clock != 0 && !c->if_match && !c->if_absent)
+        check(c, transact(c, NULL)); /* a lost object can be replaced or removed */
+    else if (op->outcome != SHERD_OK)
+        c->done(c, op->outcome);
+    else if (!s3_head_decode((struct sherd_bytes){found.data, found.size}, &old))
+        c->done(c, SHERD_BAD_VALUE);
+    else
+        decide(c, &old, found.version);
+    sherd_value_fini(&found);
+}
+
+/* A blind write would save a round trip, but could replace a head whose blobs nobody then frees.
+ * Most keys are new, so the first attempt is an ADD. */
+int s3_commit_submit(struct s3_commit *c)
+{
+    s3_key_head(&c->key, c->place.bucket, c->place.key);
+    c->refusal = S3_COMMIT_NOT_REFUSED;
+    c->deadline_ms = gateway_now_ms() + CONTENTION_MS;
+    return is_alone(c) && c->head.size > 0 && !c->if_match ? write_alone(c, NULL) : read_head(c);
+}
