@@ -32,7 +32,7 @@ static void note_value(struct sherd_probe *p)
 void sherd_probe_begin(struct sherd_probe *p, const struct sherd_partition *partition,
                        const struct sherd_listed *listed)
 {
-    struct sherd_bytes key = sherd_key_within(listed->key);
+    struct sherd_bytes key = sherd_key_of_caller(listed->key);
     uint64_t wall_ms = sherd_now_ms(p->client);
     struct sherd_choice choice;
 
@@ -42,7 +42,8 @@ void sherd_probe_begin(struct sherd_probe *p, const struct sherd_partition *part
     sherd_choose(partition, &listed->answers, wall_ms, &choice);
     /* The pages leave it open whether there is a value, so a read has to decide. */
     if (choice.verdict != SHERD_CHOICE_COMPLETE) {
-        if (sherd_client_is_key(key)) p->state = SHERD_PROBE_STATS_KEY;
+        if (sherd_key_is_reserved(listed->key) || sherd_client_is_key(key))
+            p->state = SHERD_PROBE_STATS_KEY;
         return;
     }
     if (!choice.seen || sherd_meta_is_absent(&choice.seen->meta, wall_ms)) return;

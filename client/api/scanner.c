@@ -338,6 +338,7 @@ int sherd_scan_begin(struct sherd_client *c, const struct sherd_scan_options *op
 {
     *out = NULL;
     if (options->prefix.size > SHERD_KEY_MAX || options->ns > UINT16_MAX ||
+        options->delimiter.size != 0 ||
         (options->after.size != 0 && !sherd_client_is_key(options->after)))
         return -EINVAL;
 

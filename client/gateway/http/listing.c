@@ -55,7 +55,8 @@ static bool begin_scan(struct http_request *r, struct sherd_bytes prefix, struct
     struct listing *l = r->state;
 
     if (http_base64_decode(cursor, true, &r->key) && !r->key.has_failed) {
-        struct sherd_scan_options options = {r->ns, prefix, http_view(&r->key)};
+        struct sherd_scan_options options = {
+            .ns = r->ns, .prefix = prefix, .after = http_view(&r->key)};
 
         if (sherd_scan_begin(r->server->client, &options, 0, &l->scanner) == 0) return true;
     }

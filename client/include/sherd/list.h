@@ -47,7 +47,10 @@ SHERD_API int sherd_list_begin(struct sherd_client *c, const struct sherd_list_o
                                struct sherd_lister **out);
 
 /* Fills *page with the next `count` items, from 1 to SHERD_LIST_PAGE_MAX. The outcomes are those of
- * sherd_scan_keys(), and UNSUPPORTED for a namespace that is not ordered. */
+ * sherd_scan_keys(), UNSUPPORTED for a namespace that is not ordered, and TIMEOUT if nodes are
+ * still building their index after a minute. After LOST the page is complete but for the keys of
+ * the lost partitions. After another failure `has_more` is false, and a further call goes on behind
+ * the last item. Returns 0, -EINVAL, -EBUSY or -ENOMEM. */
 SHERD_API int sherd_list_submit(struct sherd_lister *l, size_t count, struct sherd_list_page *page,
                                 sherd_done_fn *done, void *context);
 
