@@ -43,11 +43,14 @@ void sherd_local_node_init(struct sherd_local_node *node, const struct sherd_con
         .metadata = &node->metadata,
         .queues = &node->queues,
         .counters = &node->counters,
+        .index.stores = &node->stores,
     };
+    node->indexer.records = &node->records;
 }
 
 void sherd_local_node_fini(struct sherd_local_node *node)
 {
+    sherd_index_fini(&node->records.index);
     sherd_work_queues_fini(&node->queues);
     sherd_stores_close(&node->stores);
     sherd_metadata_fini(&node->metadata);
@@ -88,7 +91,8 @@ static int open_lmdb(struct sherd_local_node *node, const struct sherd_conf *con
     int rc;
 
     sherd_state_dir_store_path(conf, conf->self, directory);
-    rc = open_and_restore(node, conf, directory);
+    rc = sherd_index_use_disk(&node->records.index, directory);
+    if (rc == 0) rc = open_and_restore(node, conf, directory);
     if (rc == -EUCLEAN || rc == -EOWNERDEAD) {
         sherd_metadata_discard(&node->metadata, &fresh);
         rc = rc == -EUCLEAN ? sherd_state_dir_set_aside(conf) : remove_unclean(directory);
@@ -140,8 +144,8 @@ static int open_memory(struct sherd_local_node *node, const struct sherd_conf *c
     return sherd_metadata_sync(&node->metadata); /* which tells the generation */
 }
 
-int sherd_local_node_open(struct sherd_local_node *node, const struct sherd_conf *conf,
-                          const struct sherd_credential *credential, uint64_t budget_bytes)
+static int open_stores(struct sherd_local_node *node, const struct sherd_conf *conf,
+                       const struct sherd_credential *credential, uint64_t budget_bytes)
 {
     bool in_memory = strcmp(conf->store, "lmdb") != 0;
     int rc;
@@ -172,5 +176,14 @@ int sherd_local_node_open(struct sherd_local_node *node, const struct sherd_conf
     rc = sherd_metadata_sync(&node->metadata);
     if (rc == 0) sherd_metadata_publish(&node->metadata); /* also what was so before this process */
     if (rc < 0) log_error("%s: cannot write: %s", conf->state_dir, strerror(-rc));
+    return rc;
+}
+
+int sherd_local_node_open(struct sherd_local_node *node, const struct sherd_conf *conf,
+                          const struct sherd_credential *credential, uint64_t budget_bytes)
+{
+    int rc = open_stores(node, conf, credential, budget_bytes);
+
+    if (rc == 0) sherd_indexer_open(&node->indexer, budget_bytes);
     return rc;
 }

@@ -6,6 +6,7 @@
 
 #include "client/access/credential.h"
 #include "client/base/conf.h"
+#include "server/node/index/indexer.h"
 #include "server/node/records.h"
 
 struct sherd_local_node {
@@ -18,6 +19,7 @@ struct sherd_local_node {
     struct sherd_metadata metadata;
     struct sherd_parity parity;
     struct sherd_records records;
+    struct sherd_indexer indexer;
 };
 
 /* `node` is all zero, and must not move afterwards. `incarnation` is the one to use if the store
@@ -26,8 +28,8 @@ void sherd_local_node_init(struct sherd_local_node *node, const struct sherd_con
                            uint64_t incarnation, struct sherd_signals *signals);
 
 /* Opens the stores that the configuration names, and reads back the node metadata. If there is
- * none, it saves the incarnation. It loads the memory image, if there is one. 0, or negative errno,
- * logged. */
+ * none, it saves the incarnation. It loads the memory image, if there is one, and builds the
+ * ordered index. 0, or negative errno, logged. */
 int sherd_local_node_open(struct sherd_local_node *node, const struct sherd_conf *conf,
                           const struct sherd_credential *credential, uint64_t budget_bytes);
 

@@ -199,6 +199,14 @@ void sherd_metadata_publish(struct sherd_metadata *m)
     }
 }
 
+static void drop_records(struct sherd_metadata *m, uint16_t partition)
+{
+    m->stores->main->ops->drop_partition(m->stores->main, partition);
+    sherd_tiers_drop(&m->stores->tiers, partition);
+    sherd_put_bit(m->dropped, partition, true);
+    m->has_dropped = true;
+}
+
 /* The records that a planned move leaves behind are expected to go, so they need no warning. */
 static void drop_moved(struct sherd_metadata *m, const uint8_t drop[SHERD_PARTITIONS / 8])
 {
@@ -219,11 +227,8 @@ static void drop_partitions(struct sherd_metadata *m, const uint8_t drop[SHERD_P
 
     drop_moved(m, drop);
     m->stores->main->ops->stats(m->stores->main, &before);
-    for (uint16_t p = 0; p < m->partitions->count; p++) {
-        if (!(drop[p / 8] >> (p % 8) & 1)) continue;
-        m->stores->main->ops->drop_partition(m->stores->main, p);
-        sherd_tiers_drop(&m->stores->tiers, p);
-    }
+    for (uint16_t p = 0; p < m->partitions->count; p++)
+        if (sherd_bit(drop, p)) drop_records(m, p);
     sherd_tiers_adopt(&m->stores->tiers, m->partitions);
     m->stores->main->ops->stats(m->stores->main, &after);
     if (after.keys < before.keys)
@@ -257,8 +262,7 @@ bool sherd_metadata_awaits_durable_seal(const struct sherd_metadata *m, uint16_t
 void sherd_metadata_forget(struct sherd_metadata *m, uint16_t partition)
 {
     sherd_partitions_forget(m->partitions, partition);
-    m->stores->main->ops->drop_partition(m->stores->main, partition);
-    sherd_tiers_drop(&m->stores->tiers, partition);
+    drop_records(m, partition);
     m->unsaved = true;
 }
 

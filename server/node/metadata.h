@@ -33,6 +33,8 @@ struct sherd_metadata {
     struct sherd_witness witness;
     uint8_t
         is_moving[SHERD_PARTITIONS / 8]; /* bits: its records take part in a move, or have moved */
+    uint8_t dropped[SHERD_PARTITIONS / 8]; /* bits: emptied; the indexer clears them */
+    bool has_dropped;
     bool kept;                 /* the store remembers this node from before this process */
     bool is_resumed;           /* ... and it is a memory store, loaded from an image */
     uint64_t awaited_image;    /* id of the only image that may be loaded; 0: none */

@@ -84,6 +84,16 @@ static int fail(struct sherd_records *records, uint16_t partition, int rc)
     return rc;
 }
 
+struct sherd_store_key sherd_records_key(const struct sherd_records *records,
+                                         struct sherd_bytes key)
+{
+    const struct sherd_partitions *all = records->partitions;
+    uint64_t hash = sherd_hash_key(all->cluster, key.data, key.size);
+
+    return (struct sherd_store_key){sherd_namespaces_partition_of(&all->namespaces, key, hash),
+                                    hash, key};
+}
+
 /* The store in which a record is about to change, or NULL if it must not. */
 static struct sherd_store *begin_change(struct sherd_records *records,
                                         const struct sherd_store_key *key)
@@ -100,8 +110,25 @@ int sherd_records_apply(struct sherd_records *records, const struct sherd_store_
                         zmq_msg_t *frame)
 {
     struct sherd_store *store = begin_change(records, key);
+    bool is_last = change->forget || (record->count == 0 && change->dropped != 0);
+    bool is_first = change->put && record->count == 1 && change->dropped == 0;
 
-    return store ? store->ops->apply(store, key, record, change, frame) : -EBUSY;
+    if (!store) return -EBUSY;
+    if (!(is_first || is_last) || !sherd_index_covers(&records->index, key->key))
+        return store->ops->apply(store, key, record, change, frame);
+    if (!is_last && sherd_index_add(&records->index, key) < 0) return -ENOMEM;
+
+    struct sherd_key_position copy; /* the key may be a view into the record */
+
+    sherd_key_position_set(&copy, key->key);
+
+    int rc = store->ops->apply(store, key, record, change, frame);
+
+    if (is_last && rc == 0)
+        sherd_index_remove(&records->index,
+                           sherd_stores_is_in_memory(records->stores, key->partition),
+                           sherd_key_position_view(&copy));
+    return rc;
 }
 
 int sherd_records_strip(struct sherd_records *records, const struct sherd_store_key *key,

@@ -6,12 +6,14 @@
  * It forgets the whole partition then, answers no more for it, and is rebuilt there like a node
  * that came back empty.
  *
- * Every change of a record goes through here, so that a planned move misses none. */
+ * Every change of a record goes through here, so that a planned move and the ordered index miss
+ * none. */
 #ifndef SHERD_SERVER_NODE_RECORDS_H
 #define SHERD_SERVER_NODE_RECORDS_H
 
 #include "coord/replica/partition.h"
 #include "server/node/counters.h"
+#include "server/node/index/index.h"
 #include "server/node/local_clock.h"
 #include "server/node/metadata.h"
 #include "server/node/move/dirty.h"
@@ -59,7 +61,12 @@ struct sherd_records {
     struct sherd_damage damage;
     struct sherd_suspicion suspicion;
     struct sherd_dirty dirty[SHERD_PARTITIONS]; /* server/service/mirror begins and ends them */
+    struct sherd_index index;
 };
+
+/* The key with its hash and its partition, which may be SHERD_NO_PARTITION. */
+struct sherd_store_key sherd_records_key(const struct sherd_records *records,
+                                         struct sherd_bytes key);
 
 /* As load() and next() of store.h, the latter in the cursor's partition. Negative errno: nothing
  * was read, and nothing is to be answered. */

@@ -322,7 +322,7 @@ void sherd_key_requests_locate(const struct sherd_key_requests *k, struct sherd_
     size_t found = 0, in_memory = 0;
 
     for (struct sherd_request *r = group; r < group + count; r++) {
-        if (r->key.size == 0 || r->kind == SHERD_LIST) continue;
+        if (r->key.size == 0 || r->kind == SHERD_LIST || r->kind == SHERD_LIST_ORDERED) continue;
         r->key_hash = hash_of(k, r->key);
         r->partition =
             sherd_namespaces_partition_of(&k->partitions->namespaces, r->key, r->key_hash);

@@ -10,7 +10,6 @@
 #include "coord/base/bytes.h"
 #include "server/common/dead_page.h"
 #include "server/service/range_digest.h"
-#include "server/store/slice.h"
 
 enum {
     PAGE_BYTES_MAX = 4 << 20,
@@ -43,6 +42,8 @@ static bool reserve(struct sherd_writer_buffer *page, size_t more)
     page->capacity = capacity;
     return true;
 }
+
+bool sherd_listing_reserve(struct sherd_listing *l, size_t more) { return reserve(&l->page, more); }
 
 static bool put_item(struct sherd_writer_buffer *page, struct sherd_bytes key,
                      const struct sherd_entry *entries, uint8_t count)
@@ -82,10 +83,8 @@ static bool fits_message(const struct sherd_writer_buffer *reply, struct sherd_b
            SHERD_MESSAGE_BYTES_MAX;
 }
 
-/* Whoever reads a list may choose by it: what it shows is shown (participant.h). False: that cannot
- * be kept now, so it must not be shown. */
-static bool show(struct sherd_listing *l, const struct sherd_store_key *key,
-                 struct sherd_record *record)
+bool sherd_listing_show(struct sherd_listing *l, const struct sherd_store_key *key,
+                        struct sherd_record *record)
 {
     struct sherd_change change = {.shown = sherd_record_show(record)};
 
@@ -103,8 +102,7 @@ static unsigned visits_max_of(const struct sherd_request *r, bool is_busy)
     return is_busy ? BUSY_VISITS_MAX : VISITS_MAX;
 }
 
-/* Many LISTs may meet in one turn: the last get one record each. */
-static struct sherd_slice take_slice(struct sherd_listing *l)
+struct sherd_slice sherd_listing_take_slice(struct sherd_listing *l)
 {
     struct sherd_slice slice = sherd_slice_of(l->stores->main, SHERD_SLICE_US);
 
@@ -147,7 +145,7 @@ static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
     size_t end = out->size + limit_of(r);
     bool is_busy = sherd_load_is_busy(l->load, l->clock->now_ms);
     unsigned visits = 0, visits_max = visits_max_of(r, is_busy);
-    struct sherd_slice slice = take_slice(l);
+    struct sherd_slice slice = sherd_listing_take_slice(l);
     uint64_t seen_hash; /* of the last key that the reader may see */
     int rc;
 
@@ -163,7 +161,7 @@ static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
         cursor = key;
         if (is_visible) seen_hash = key.hash;
         if (wanted) {
-            if (!show(l, &key, &record)) return;
+            if (!sherd_listing_show(l, &key, &record)) return;
             trim_shards(&record, with_shards);
             /* Many large undecided shards fit no message; the reader then repairs the key. */
             if (with_shards && !fits_message(out, key.key, &record)) trim_shards(&record, false);
@@ -236,7 +234,7 @@ static int put_keys_of(struct sherd_listing *l, const struct sherd_queue_item *i
 static void list_queue(struct sherd_listing *l, struct sherd_queue *q, uint32_t limit,
                        struct sherd_writer_buffer *page, struct sherd_answer *a)
 {
-    struct sherd_slice slice = take_slice(l);
+    struct sherd_slice slice = sherd_listing_take_slice(l);
     struct sherd_queue_item item;
 
     for (unsigned i = 0; i < QUEUE_VISITS_MAX && page->size < limit; i++) {
@@ -351,7 +349,7 @@ static void list_dead(struct sherd_listing *l, uint32_t limit, struct sherd_answ
         return;
     }
 
-    struct sherd_slice slice = take_slice(l);
+    struct sherd_slice slice = sherd_listing_take_slice(l);
 
     for (size_t i = 0; i < count; i++)
         sherd_queue_pop_due(q, UINT64_MAX, &items[i]);
@@ -411,7 +409,8 @@ static void list_changes(struct sherd_listing *l, const struct sherd_request *r,
 static void list_digest(struct sherd_listing *l, const struct sherd_request *r,
                         struct sherd_answer *a)
 {
-    size_t size = sherd_range_digest(l->records, r, l->clock->wall_ms, take_slice(l), l->digest);
+    size_t size = sherd_range_digest(l->records, r, l->clock->wall_ms, sherd_listing_take_slice(l),
+                                     l->digest);
 
     if (size != 0) a->body = (struct sherd_bytes){l->digest, size};
 }

@@ -17,6 +17,7 @@
 #include "server/node/stores.h"
 #include "server/node/work_queues.h"
 #include "server/service/changes.h"
+#include "server/store/slice.h"
 #include "server/upkeep/load.h"
 
 /* Set the pointers, and zero the rest. */
@@ -50,5 +51,16 @@ static inline void sherd_listing_begin_turn(struct sherd_listing *l) { l->slices
 void sherd_listing_answer(struct sherd_listing *l, const struct sherd_request *r,
                           const struct sherd_rights *rights, struct sherd_writer_buffer *reply,
                           struct sherd_answer *a);
+
+/* Makes room for so many bytes more in `page`. Returns false if there is no memory. */
+bool sherd_listing_reserve(struct sherd_listing *l, size_t more);
+
+/* The time for one page. Many may meet in one turn: the last get one record each. */
+struct sherd_slice sherd_listing_take_slice(struct sherd_listing *l);
+
+/* Whoever reads a list may choose by it: what it shows is shown (participant.h). False: that cannot
+ * be kept now, so it must not be shown. */
+bool sherd_listing_show(struct sherd_listing *l, const struct sherd_store_key *key,
+                        struct sherd_record *record);
 
 #endif

@@ -179,10 +179,13 @@ struct sherd_store_ops {
     /* Changes max_bytes of a store on disk. What is there stays. NULL: it has no files. */
     void (*limit_files)(struct sherd_store *s, uint64_t max_bytes);
 
-    /* The next four are for stores in memory; NULL: this one has none of them. */
+    /* The next five are for stores in memory; NULL: this one has none of them. */
 
     /* Changes bytes_max; for ordinary values it counts as `withheld` less. What is there stays. */
     void (*limit)(struct sherd_store *s, uint64_t bytes_max, uint64_t withheld);
+
+    /* Counts so many bytes more, or fewer, that others hold for its records. */
+    void (*charge)(struct sherd_store *s, int64_t bytes);
 
     /* A committed value has expired: strip(), if it has a shard; and from now on it counts among
      * stats.tombstones. May be repeated. 0 or -ENOMEM. */

@@ -559,6 +559,11 @@ static void memory_limit(struct sherd_store *s, uint64_t bytes_max, uint64_t wit
     memory_of(s)->stats.bytes_soft_max = soft_max(bytes_max - withheld);
 }
 
+static void memory_charge(struct sherd_store *s, int64_t bytes)
+{
+    memory_of(s)->stats.bytes += (uint64_t)bytes;
+}
+
 static struct sherd_store_shards memory_shards(const struct sherd_store *s, uint16_t partition)
 {
     return ((const struct memory *)s)->shards[partition];
@@ -612,6 +617,7 @@ static const struct sherd_store_ops memory_ops = {
     .sync = memory_sync,
     .fault = memory_fault,
     .limit = memory_limit,
+    .charge = memory_charge,
     .shards = memory_shards,
     .has_shards_at_hand = true,
     .has_undecided = memory_has_undecided,
