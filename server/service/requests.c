@@ -8,6 +8,7 @@
 #include "coord/base/cluster_time.h"
 #include "coord/membership/map_codec.h"
 #include "server/service/collection.h"
+#include "server/service/ordered/ordered.h"
 
 static void count_stale(struct sherd_requests *q, enum sherd_reason reason)
 {
@@ -151,6 +152,28 @@ static void on_list(struct sherd_requests *q, const struct sherd_request *r,
     sherd_replies_add(q->replies, r, &a, NULL, reply);
 }
 
+static void on_list_ordered(struct sherd_requests *q, const struct sherd_request *r,
+                            const struct sherd_rights *rights, struct sherd_router_reply *reply)
+{
+    struct sherd_answer a = {.kind = SHERD_RESULT};
+
+    if (is_answer_dropped(q, r, reply)) return;
+
+    enum sherd_reason reason = sherd_ordered_answer(q->listing, r, rights, &a.body);
+
+    if (reason == SHERD_REASON_NONE) {
+        sherd_replies_add(q->replies, r, &a, NULL, reply);
+    } else if (reason == SHERD_REASON_DENIED) {
+        sherd_requests_deny(q, r, rights, reply);
+    } else if (reason == SHERD_REASON_STRANGER) {
+        count_stale(q, reason);
+        sherd_replies_add_small(q->replies, r, SHERD_STALE, reason, reply);
+    } else {
+        if (reason == SHERD_REASON_BAD) q->counters->bad_request++;
+        sherd_replies_add_small(q->replies, r, SHERD_NACK, reason, reply);
+    }
+}
+
 /* Requests that name a partition are served only in the epoch that both know and that is live. */
 static bool is_current(struct sherd_requests *q, const struct sherd_request *r,
                        struct sherd_router_reply *reply)
@@ -191,6 +214,7 @@ static void on_node_request(struct sherd_requests *q, const struct sherd_request
     case SHERD_GET_MAP: on_get_map(q, r, reply); return;
     case SHERD_FIND_KEEPER: on_find_keeper(q, r, reply); return;
     case SHERD_STATS: on_stats(q, r, rights, reply); return;
+    case SHERD_LIST_ORDERED: on_list_ordered(q, r, rights, reply); return;
     case SHERD_GET_USERS: on_get_users(q, r, rights, reply); return;
     case SHERD_PAUSE:
         sherd_backups_serve(q->keys->backups, r, q->partitions, q->clock->now_ms, q->replies,

@@ -658,6 +658,7 @@ static int sync_turn(struct sherd_service *s)
     }
     report_refusal(s);
     report_deletion(s);
+    sherd_indexer_step(&s->node.indexer, rc == 0);
     if (rc == 0) return 0;
     s->node.counters.store_fault++;
     sherd_changes_reset(&s->changes);
