@@ -21,6 +21,17 @@ enum s3_body_flags {
     S3_BODY_IGNORES_CHECKSUM = 1,
 };
 
+/* What comes next in a body. */
+enum s3_body_state {
+    S3_BODY_PLAIN,
+    S3_BODY_CHUNK_SIZE,
+    S3_BODY_CHUNK_DATA,
+    S3_BODY_CHUNK_END,
+    S3_BODY_TRAILER,
+    S3_BODY_TRAILER_SIGNATURE,
+    S3_BODY_DONE,
+};
+
 /* It holds no resources and borrows nothing, so it needs no clean-up. */
 struct s3_body {
     /* After s3_body_init(): the decoded size that the headers promise, or S3_SIZE_UNKNOWN. A body
@@ -33,8 +44,9 @@ struct s3_body {
     bool has_content_md5;
 
     /* The rest is private. */
-    bool is_chunked, has_signed_chunks, has_trailer, has_sha256, has_checksum;
-    int state;
+    bool has_signed_chunks, has_trailer, has_sha256, has_checksum;
+    enum s3_body_state state;
+    unsigned blank_lines;
     uint64_t received, chunk_left;
     struct s3_hash md5_hash, payload_hash, checksum_hash;
     uint8_t sha256[S3_SHA256_SIZE]; /* the expected hash, or the signature of the chunk */
