@@ -54,6 +54,7 @@ static size_t encode_record(const struct sherd_user *user, uint8_t out[RECORD_BY
     at = sherd_bytes_put_u8(at, user->ns_count);
     for (size_t i = 0; i < user->ns_count; i++)
         at = put_text(at, user->ns[i]);
+    if (user->s3_secret[0] != '\0') at = put_text(at, user->s3_secret);
     return (size_t)(at - out);
 }
 
@@ -122,6 +123,8 @@ static bool take_record(struct sherd_bytes_reader *roster, struct sherd_user *us
     user->ns_count = sherd_bytes_take_u8(&in);
     for (size_t i = 0; i < user->ns_count && i < SHERD_USER_NS_MAX; i++)
         take_text(&in, user->ns[i], sizeof(user->ns[i]));
+    if (!in.broken && sherd_bytes_left(&in) != 0)
+        take_text(&in, user->s3_secret, sizeof(user->s3_secret));
     return !in.broken && !sherd_user_fault(user);
 }
 
@@ -164,7 +167,8 @@ int sherd_roster_compare(const struct sherd_user *a, const struct sherd_user *b)
     /* The role is the first field that can differ, and a revoked user has the lowest. */
     size_t size_a = encode_record(a, of_a);
     size_t size_b = encode_record(b, of_b);
-    return memcmp(of_b, of_a, size_a < size_b ? size_a : size_b);
+    int order = memcmp(of_b, of_a, size_a < size_b ? size_a : size_b);
+    return order != 0 ? order : (int)size_a - (int)size_b;
 }
 
 /* Merges records that are in order of name. */

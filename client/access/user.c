@@ -36,6 +36,13 @@ static const char *namespaces_fault(const struct sherd_user *user)
     return NULL;
 }
 
+static bool is_s3_secret(const char secret[SHERD_S3_SECRET_SIZE])
+{
+    return secret[SHERD_S3_SECRET_SIZE - 1] == '\0' &&
+           strspn(secret, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789") ==
+               SHERD_S3_SECRET_SIZE - 1;
+}
+
 const char *sherd_user_fault(const struct sherd_user *user)
 {
     bool has_prefix = user->prefix[0] != '\0';
@@ -49,6 +56,8 @@ const char *sherd_user_fault(const struct sherd_user *user)
     if (has_prefix && !sodium_is_zero(user->public_key, sizeof(user->public_key)))
         return "a user with a prefix cannot have a public key, because only gateways enforce "
                "prefixes";
+    if (user->s3_secret[0] != '\0' && !is_s3_secret(user->s3_secret))
+        return "an S3 secret has 40 letters and digits";
     return namespaces_fault(user);
 }
 
@@ -63,4 +72,23 @@ bool sherd_user_may(const struct sherd_user *user, enum sherd_role role, const c
 void sherd_password_hash(struct sherd_bytes password, uint8_t out[SHERD_PASSWORD_HASH_SIZE])
 {
     crypto_hash_sha256(out, password.size != 0 ? password.data : "", password.size);
+}
+
+/* The name is hashed too, so that two users with one secret have different keys. */
+bool sherd_user_access_key(const struct sherd_user *user, char out[SHERD_S3_ACCESS_KEY_SIZE])
+{
+    uint8_t hash[crypto_hash_sha256_BYTES];
+    crypto_hash_sha256_state state;
+
+    memset(out, 0, SHERD_S3_ACCESS_KEY_SIZE);
+    if (user->role == SHERD_ROLE_NONE || user->s3_secret[0] == '\0') return false;
+    crypto_hash_sha256_init(&state);
+    crypto_hash_sha256_update(&state, (const uint8_t *)user->name, strlen(user->name) + 1);
+    crypto_hash_sha256_update(&state, (const uint8_t *)user->s3_secret, SHERD_S3_SECRET_SIZE - 1);
+    crypto_hash_sha256_final(&state, hash);
+    out[0] = 'S';
+    out[1] = 'H';
+    for (size_t i = 2; i < SHERD_S3_ACCESS_KEY_SIZE - 1; i++)
+        out[i] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"[hash[i - 2] % 32];
+    return true;
 }

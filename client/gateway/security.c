@@ -27,7 +27,10 @@ bool gateway_security_start(struct gateway_options *o)
     /* Otherwise the gateway would lend its own credential to anybody who can reach it. */
     o->needs_users |= gateway->cluster.credential || gateway->tokens;
     gateway->is_exposed |= o->needs_users && gateway->tls;
-    return !o->needs_users || gateway_users_start(gateway, &gateway->users) == 0;
+    if (!o->needs_users && !o->needs_access_keys) return true;
+    if (gateway_users_start(gateway, &gateway->roster) < 0) return false;
+    if (o->needs_users) gateway->users = gateway->roster;
+    return true;
 }
 
 void gateway_security_reload(struct gateway *gateway)
@@ -38,7 +41,7 @@ void gateway_security_reload(struct gateway *gateway)
 
 void gateway_security_stop(struct gateway *gateway)
 {
-    if (gateway->users) gateway_users_stop(gateway->users);
+    gateway_users_stop(gateway->roster);
     gateway_tokens_stop(gateway->tokens);
     gateway_tls_close(gateway->tls);
 }

@@ -27,6 +27,17 @@ int cli_secret_text_make(char out[CLI_SECRET_TEXT_SIZE])
     return 0;
 }
 
+int cli_s3_secret_make(struct sherd_user *user)
+{
+    static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
+
+    if (sodium_init() < 0) return -EIO;
+    for (size_t i = 0; i < SHERD_S3_SECRET_SIZE - 1; i++)
+        user->s3_secret[i] = alphabet[randombytes_uniform(sizeof(alphabet) - 1)];
+    user->s3_secret[SHERD_S3_SECRET_SIZE - 1] = '\0';
+    return 0;
+}
+
 int cli_secrets_make(struct cli_secrets *out)
 {
     zcert_t *certificate;

@@ -6,6 +6,8 @@
 #ifndef SHERD_CLIENT_CLI_ACCESS_KEYFILE_H
 #define SHERD_CLIENT_CLI_ACCESS_KEYFILE_H
 
+#include <sherd/users.h>
+
 #include "client/base/keys.h"
 
 enum { CLI_SECRET_TEXT_SIZE = 44 }; /* 32 bytes in base64url, with the closing zero */
@@ -25,6 +27,9 @@ void cli_secrets_wipe(struct cli_secrets *secrets);
 
 /* Makes 32 random bytes as text, as for a password or a jwt_secret. Returns 0 or -EIO. */
 int cli_secret_text_make(char out[CLI_SECRET_TEXT_SIZE]);
+
+/* Gives the record a new S3 secret. Returns 0 or -EIO. */
+int cli_s3_secret_make(struct sherd_user *user);
 
 struct cli_keyfile {
     const char *user;

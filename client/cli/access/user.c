@@ -1,7 +1,9 @@
 /* user.c - the commands that change users: add, rotate and revoke. */
+#include <sodium/utils.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "client/cli/access/keyfile.h"
 #include "client/cli/access/user_file.h"
 #include "client/cli/access/user_list.h"
 #include "client/cli/commands.h"
@@ -35,6 +37,7 @@ static int parse_role(const struct cli *cli, enum sherd_role *out)
 {
     const char *text = cli->options.role;
 
+    if (text == NULL && cli->options.s3) text = sherd_role_name(SHERD_ROLE_WRITER);
     for (*out = SHERD_ROLE_READER; text != NULL && *out <= SHERD_ROLE_NODE; (*out)++)
         if (strcmp(text, sherd_role_name(*out)) == 0) return 0;
     return cli_fail(cli, CLI_USAGE, "--role must be reader, writer, gateway, admin or node");
@@ -100,6 +103,10 @@ static int fail_to_store(const struct change *change, enum sherd_outcome outcome
         return fail(change, outcome,
                     "access denied: only administrators change users; nothing changed");
     case SHERD_UNCERTAIN:
+        if (change->path == NULL && change->user.s3_secret[0] != '\0')
+            return fail(change, outcome,
+                        "the keeper did not confirm the change. If 'sherd user list' shows the "
+                        "user, 'sherd user rotate' prints new secrets");
         if (change->path == NULL)
             return fail(change, outcome, "the keeper did not confirm the change; run this again");
         snprintf(text, sizeof(text),
@@ -145,6 +152,8 @@ static int report(struct change *change, const char *done)
     bool has_waited =
         sherd_user_await(change->session.client, user, AWAIT_MS, is_behind, count) == 0;
     json_t *behind = json_array();
+    char access_key[SHERD_S3_ACCESS_KEY_SIZE];
+    bool has_s3 = sherd_user_access_key(user, access_key);
 
     for (size_t node = 0; node < count; node++)
         if (!has_waited || is_behind[node])
@@ -154,24 +163,47 @@ static int report(struct change *change, const char *done)
 
         json_object_set_new(out, "nodes_behind", behind);
         if (change->path != NULL) json_object_set_new(out, "file", cli_json_text(change->path));
+        if (has_s3) json_object_set_new(out, "secret_key", json_string(user->s3_secret));
         return cli_print_json(out);
     }
     printf("%s %s\n", user->name, done);
     if (change->path != NULL) cli_user_file_explain(user, change->path);
+    if (has_s3)
+        printf("These are its keys for S3. No command shows the secret again.\n"
+               "  AWS_ACCESS_KEY_ID=%s\n"
+               "  AWS_SECRET_ACCESS_KEY=%s\n",
+               access_key, user->s3_secret);
     print_behind(change, behind);
     json_decref(behind);
     return CLI_OK;
+}
+
+/* Such a user has no credential file. */
+static bool uses_only_s3(const struct sherd_user *user)
+{
+    return user->s3_secret[0] != '\0' &&
+           sodium_is_zero(user->password_hash, sizeof(user->password_hash)) &&
+           sodium_is_zero(user->public_key, sizeof(user->public_key));
 }
 
 /* The file is written first, so that the cluster never has a key that nobody holds. */
 static int store_with_new_secrets(struct change *change, const char *done)
 {
     const struct cli *cli = change->cli;
+    struct sherd_user *user = &change->user;
+    int code = 0;
 
-    change->path = cli->options.out != NULL ? cli->options.out : change->default_path;
+    if (cli->options.s3 && user->role == SHERD_ROLE_NODE)
+        return cli_fail(cli, CLI_USAGE, "a node cannot have an S3 access key");
+    if (cli->options.s3 || user->s3_secret[0] != '\0') {
+        int rc = cli_s3_secret_make(user);
 
-    int code =
-        cli_user_file_write(cli, &change->session, &change->roster, change->path, &change->user);
+        if (rc != 0) return cli_fail_errno(cli, rc);
+    }
+    if (cli->options.out != NULL || !uses_only_s3(user)) {
+        change->path = cli->options.out != NULL ? cli->options.out : change->default_path;
+        code = cli_user_file_write(cli, &change->session, &change->roster, change->path, user);
+    }
     if (code == 0) code = store(change);
     return code != 0 ? code : report(change, done);
 }
@@ -213,12 +245,18 @@ static int rotate(struct change *change)
                                   "has new secrets. Its old credential and tokens no longer work.");
 }
 
+/* Nobody can administer the cluster through S3. */
+static bool can_administer(const struct sherd_user *user)
+{
+    return user->role == SHERD_ROLE_ADMIN && !uses_only_s3(user);
+}
+
 static size_t count_administrators(const struct sherd_roster *roster)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < roster->count; i++)
-        count += roster->users[i].role == SHERD_ROLE_ADMIN;
+        count += can_administer(&roster->users[i]);
     return count;
 }
 
@@ -227,7 +265,7 @@ static size_t count_administrators(const struct sherd_roster *roster)
 static int revoke_user(struct change *change)
 {
     if (change->present == NULL) return fail_for_absence(change);
-    if (change->present->role == SHERD_ROLE_ADMIN && count_administrators(&change->roster) == 1)
+    if (can_administer(change->present) && count_administrators(&change->roster) == 1)
         return fail(change, SHERD_CONFLICT,
                     "this is the last administrator; nothing changed. Add another one first, or "
                     "replace its secrets with 'sherd user rotate'");
@@ -263,15 +301,19 @@ const struct cli_command cli_user_add = {
     .name = "user add",
     .arguments = "NAME --role ROLE",
     .summary = "adds a user, and writes its credential to a file",
-    .help = "A reader reads, scans and watches. A writer also changes values. A gateway also sees\n"
-            "the users, to check their passwords. An admin also changes namespaces and users.\n"
-            "A node is a server, and can be added only with the credential of another node.\n\n"
-            "--ns, which may be repeated, limits a reader or writer to these namespaces. A user\n"
-            "with --prefix can use only gateways. The file is NAME.key unless --out names\n"
-            "another, and is never overwritten.\n\n"
-            "  sherd user add alice --role writer --ns images --ns logs\n"
-            "  sherd user add shop --role writer --prefix shop: --out /etc/shop/sherd.key\n",
-    .options = CLI_TAKES(ROLE) | CLI_TAKES(PREFIX) | CLI_TAKES(OUT),
+    .help =
+        "A reader reads, scans and watches. A writer also changes values. A gateway also sees\n"
+        "the users, to check their passwords. An admin also changes namespaces and users.\n"
+        "A node is a server, and can be added only with the credential of another node.\n\n"
+        "--ns, which may be repeated, limits a reader or writer to these namespaces. A user\n"
+        "with --prefix can use only gateways. The file is NAME.key unless --out names\n"
+        "another, and is never overwritten.\n\n"
+        "--s3 prints an access key and a secret for S3 clients. The role is then writer unless\n"
+        "--role names another, and the user gets a credential file only with --out.\n\n"
+        "  sherd user add backup --s3\n"
+        "  sherd user add alice --role writer --ns images --ns logs\n"
+        "  sherd user add shop --role writer --prefix shop: --out /etc/shop/sherd.key\n",
+    .options = CLI_TAKES(ROLE) | CLI_TAKES(PREFIX) | CLI_TAKES(OUT) | CLI_TAKES(S3),
     .words_min = 1,
     .words_max = 1,
     .run = run_add,
@@ -282,9 +324,10 @@ const struct cli_command cli_user_rotate = {
     .arguments = "NAME",
     .summary = "replaces a user's key and password, and writes them to a new file",
     .help = "The old credential and the user's tokens stop working at once. The file is NAME.key\n"
-            "unless --out names another, and is never overwritten.\n\n"
+            "unless --out names another, and is never overwritten. S3 keys are replaced too, and\n"
+            "the new ones are printed. --s3 also gives them to a user that has none.\n\n"
             "  sherd user rotate alice --out alice-2.key\n",
-    .options = CLI_TAKES(OUT),
+    .options = CLI_TAKES(OUT) | CLI_TAKES(S3),
     .takes_no_ns = true,
     .words_min = 1,
     .words_max = 1,

@@ -30,6 +30,7 @@ static bool has_key(const struct sherd_user *user)
 json_t *cli_user_json(const struct sherd_user *user)
 {
     json_t *namespaces = json_array();
+    char access_key[SHERD_S3_ACCESS_KEY_SIZE];
 
     for (size_t i = 0; i < user->ns_count; i++)
         json_array_append_new(namespaces, json_string(user->ns[i]));
@@ -39,6 +40,8 @@ json_t *cli_user_json(const struct sherd_user *user)
                             has_key(user), "changed_ms", (json_int_t)user->changed_ms);
     if (out != NULL && user->prefix[0] != '\0')
         cli_json_bytes(out, "prefix", (struct sherd_bytes){user->prefix, strlen(user->prefix)});
+    if (out != NULL && sherd_user_access_key(user, access_key))
+        json_object_set_new(out, "access_key", json_string(access_key));
     return out;
 }
 
@@ -46,7 +49,7 @@ static void print_user(const struct sherd_user *user, int name_width)
 {
     char changed[32] = "";
     char namespaces[LIMITS_SIZE] = "";
-    char prefix[CLI_SHOWN_SIZE];
+    char prefix[CLI_SHOWN_SIZE], access_key[SHERD_S3_ACCESS_KEY_SIZE];
     time_t seconds = (time_t)(user->changed_ms / 1000);
     struct tm parts;
 
@@ -64,6 +67,7 @@ static void print_user(const struct sherd_user *user, int name_width)
         printf(" (prefix '%s')",
                cli_show(prefix, (struct sherd_bytes){user->prefix, strlen(user->prefix)},
                         sizeof(user->prefix)));
+    if (sherd_user_access_key(user, access_key)) printf(" (S3 access key %s)", access_key);
     putchar('\n');
 }
 

@@ -20,9 +20,15 @@ enum {
     ERROR_SIZE = 256,
 };
 
+struct access_key {
+    char text[SHERD_S3_ACCESS_KEY_SIZE]; /* first, so that entries compare as strings */
+    const struct sherd_user *user;
+};
+
 struct snapshot {
     _Atomic unsigned references;
-    size_t count;
+    size_t count, key_count;
+    struct access_key *keys; /* sorted; they follow the users in the same allocation */
     struct sherd_user users[];
 };
 
@@ -48,6 +54,11 @@ struct gateway_users {
 
 static struct sherd_refusals refusals;
 
+static struct gateway_users *roster_of(const struct gateway *gateway)
+{
+    return gateway->users ? gateway->users : gateway->roster;
+}
+
 /* Snapshots */
 
 static void release(void *argument)
@@ -60,8 +71,9 @@ static void release(void *argument)
 /* Valid until this thread's next call. */
 static const struct snapshot *current(struct gateway_users *users)
 {
-    struct snapshot *seen = pthread_getspecific(users->seen);
+    if (!users) return NULL;
 
+    struct snapshot *seen = pthread_getspecific(users->seen);
     if (seen == atomic_load_explicit(&users->newest, memory_order_acquire)) return seen;
     pthread_mutex_lock(&users->lock);
 
@@ -74,17 +86,34 @@ static const struct snapshot *current(struct gateway_users *users)
     return is_kept ? newest : NULL;
 }
 
+static int compare_text(const void *a, const void *b) { return strcmp(a, b); }
+
+static struct snapshot *new_snapshot(const struct sherd_user_list *list)
+{
+    struct snapshot *snapshot = malloc(
+        sizeof(*snapshot) + list->count * (sizeof(struct sherd_user) + sizeof(struct access_key)));
+
+    if (!snapshot) return NULL;
+    atomic_init(&snapshot->references, 1);
+    snapshot->count = list->count;
+    snapshot->key_count = 0;
+    snapshot->keys = (void *)(snapshot->users + list->count);
+    for (size_t i = 0; i < list->count; i++) {
+        struct access_key *key = &snapshot->keys[snapshot->key_count];
+
+        snapshot->users[i] = list->users[i];
+        key->user = &snapshot->users[i];
+        snapshot->key_count += sherd_user_access_key(key->user, key->text);
+    }
+    qsort(snapshot->keys, snapshot->key_count, sizeof(*snapshot->keys), compare_text);
+    return snapshot;
+}
+
 /* Without a list, or without memory for it, nobody is let in: an old list may lack a revocation. */
 static void publish(struct gateway_users *users, const struct sherd_user_list *list)
 {
-    size_t size = list ? list->count * sizeof(*list->users) : 0;
-    struct snapshot *snapshot = list ? malloc(sizeof(*snapshot) + size) : NULL;
+    struct snapshot *snapshot = list ? new_snapshot(list) : NULL;
 
-    if (snapshot) {
-        atomic_init(&snapshot->references, 1);
-        snapshot->count = list->count;
-        if (size != 0) memcpy(snapshot->users, list->users, size);
-    }
     users->published_digest = snapshot ? list->digest : 0;
     pthread_mutex_lock(&users->lock);
 
@@ -189,7 +218,7 @@ static void *run(void *argument)
 
 uint64_t gateway_users_refresh(struct gateway *gateway)
 {
-    struct gateway_users *users = gateway->users;
+    struct gateway_users *users = roster_of(gateway);
     uint64_t ticket = users->polls_begun + 1;
 
     pthread_mutex_lock(&users->lock);
@@ -201,7 +230,7 @@ uint64_t gateway_users_refresh(struct gateway *gateway)
 
 bool gateway_users_is_refreshed(struct gateway *gateway, uint64_t ticket)
 {
-    return gateway->users->polls_ended >= ticket;
+    return roster_of(gateway)->polls_ended >= ticket;
 }
 
 bool gateway_users_are_current(const struct gateway_users *users)
@@ -290,7 +319,7 @@ static int compare_name(const void *name, const void *user)
 /* NULL if there is no such user, or it is revoked. */
 static const struct sherd_user *find(struct gateway *gateway, const char *name)
 {
-    const struct snapshot *snapshot = gateway->users ? current(gateway->users) : NULL;
+    const struct snapshot *snapshot = current(roster_of(gateway));
     const struct sherd_user *user =
         snapshot ? bsearch(name, snapshot->users, snapshot->count, sizeof(*user), compare_name)
                  : NULL;
@@ -338,7 +367,26 @@ bool gateway_users_find(struct gateway *gateway, const char *name, struct gatewa
     return make_login(find(gateway, name), out);
 }
 
+bool gateway_users_find_access_key(struct gateway *gateway, const char *access_key,
+                                   struct gateway_login *out, char secret[SHERD_S3_SECRET_SIZE])
+{
+    const struct snapshot *snapshot = current(roster_of(gateway));
+    const struct access_key *key =
+        snapshot
+            ? bsearch(access_key, snapshot->keys, snapshot->key_count, sizeof(*key), compare_text)
+            : NULL;
+
+    if (key) memcpy(secret, key->user->s3_secret, SHERD_S3_SECRET_SIZE);
+    return key && make_login(key->user, out);
+}
+
 /* Rights */
+
+/* An S3 client always signs in, so its rights hold even where other clients need not. */
+static bool is_unrestricted(const struct gateway *gateway, const struct gateway_login *login)
+{
+    return !gateway->users && (!gateway->roster || login->name[0] == '\0');
+}
 
 static const struct sherd_user *user_of(struct gateway *gateway, const struct gateway_login *login)
 {
@@ -358,7 +406,7 @@ static enum gateway_verdict judge(struct gateway *gateway, const struct gateway_
                                   enum sherd_role role, const char *ns,
                                   const struct sherd_bytes *key)
 {
-    if (!gateway->users) return GATEWAY_ALLOWED;
+    if (is_unrestricted(gateway, login)) return GATEWAY_ALLOWED;
 
     const struct sherd_user *user = user_of(gateway, login);
     const char *fault = NULL;
@@ -397,7 +445,7 @@ enum gateway_verdict gateway_users_check_namespace(struct gateway *gateway,
 bool gateway_users_has_role(struct gateway *gateway, const struct gateway_login *login,
                             enum sherd_role role)
 {
-    if (!gateway->users) return true;
+    if (is_unrestricted(gateway, login)) return true;
 
     const struct sherd_user *user = user_of(gateway, login);
     return user && user->role >= role;
@@ -407,7 +455,8 @@ bool gateway_users_describe(struct gateway *gateway, const struct gateway_login 
                             struct sherd_user *out)
 {
     static const struct sherd_user anybody = {.name = "default", .role = SHERD_ROLE_ADMIN};
-    const struct sherd_user *user = gateway->users ? user_of(gateway, login) : &anybody;
+    const struct sherd_user *user =
+        is_unrestricted(gateway, login) ? &anybody : user_of(gateway, login);
 
     if (user) *out = *user;
     return user != NULL;

@@ -59,7 +59,8 @@ bool gateway_users_find_access_key(struct gateway *gateway, const char *access_k
 
 /* Whether the login may act with `role` on `key` in the namespace `ns`. For a scan, `key` is the
  * prefix of the keys, so an empty one stands for the whole namespace. Without `ns`, only the role
- * is checked. All is allowed on a gateway that has no users. A refusal is counted. */
+ * is checked. On a gateway that requires no sign-in, an empty login may do everything. A refusal is
+ * counted. */
 enum gateway_verdict gateway_users_check(struct gateway *gateway, const struct gateway_login *login,
                                          enum sherd_role role, const char *ns,
                                          struct sherd_bytes key);

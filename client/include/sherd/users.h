@@ -1,7 +1,7 @@
 /* users.h - the users of a cluster, and what each may do. See docs/security.md.
  *
- * A cluster stores only public keys and password hashes. The caller makes the secrets, and hands
- * them to the user. The functions that take a client wait like sherd_run(). */
+ * A cluster stores public keys, password hashes and S3 secrets. The caller makes the secrets, and
+ * hands them to the user. The functions that take a client wait like sherd_run(). */
 #ifndef SHERD_USERS_H
 #define SHERD_USERS_H
 
@@ -43,6 +43,8 @@ struct sherd_user {
     uint8_t password_hash[SHERD_PASSWORD_HASH_SIZE]; /* all zero: it has no password */
     /* When the record was last changed. The cluster sets it, and it grows with each change. */
     uint64_t changed_ms;
+    /* Empty, or 40 random letters and digits. S3's signatures cannot be checked against a hash. */
+    char s3_secret[SHERD_S3_SECRET_SIZE];
 };
 
 /* "reader" and so on, and "revoked" for SHERD_ROLE_NONE. */
@@ -57,6 +59,11 @@ SHERD_API bool sherd_user_may(const struct sherd_user *user, enum sherd_role rol
 /* Passwords are long random strings, so this hash is a fast one. */
 SHERD_API void sherd_password_hash(struct sherd_bytes password,
                                    uint8_t out[SHERD_PASSWORD_HASH_SIZE]);
+
+/* The access key that goes with the user's S3 secret, from which it is derived. Returns false, with
+ * an empty key, if the user has no such secret or is revoked. */
+SHERD_API bool sherd_user_access_key(const struct sherd_user *user,
+                                     char out[SHERD_S3_ACCESS_KEY_SIZE]);
 
 struct sherd_user_list {
     struct sherd_user *users; /* in order of name; malloc'ed, and the caller's */
