@@ -140,12 +140,42 @@ static void test_later_fields_are_skipped(void **state)
     struct sherd_roster roster = {0};
 
     (void)state;
+    e.bytes[e.size - CHECKSUM_BYTES] = 0; /* an empty S3 secret precedes them */
     e.bytes[FIRST_RECORD_AT] += 9;
     e.size += 9;
     fix_checksum(&e);
     assert_int_equal(merge(&roster, &e), 1);
     assert_int_equal(sherd_roster_compare(sherd_roster_find(&roster, "alice"), &alice), 0);
     sherd_roster_fini(&roster);
+}
+
+static void test_s3_secret(void **state)
+{
+    static const char tail[] = "\7default\50"
+                               "0123456789abcdefghijABCDEFGHIJ0123456789";
+    char key[SHERD_S3_ACCESS_KEY_SIZE], other[SHERD_S3_ACCESS_KEY_SIZE];
+    struct sherd_roster roster = {0};
+    struct sherd_user user = alice;
+
+    (void)state;
+    assert_false(sherd_user_access_key(&user, key));
+    memcpy(user.s3_secret, tail + sizeof(tail) - SHERD_S3_SECRET_SIZE, SHERD_S3_SECRET_SIZE);
+    assert_true(sherd_roster_compare(&user, &alice) > 0 && sherd_roster_compare(&alice, &user) < 0);
+
+    struct encoding e = encode(&user, 1);
+    assert_memory_equal(e.bytes + e.size - CHECKSUM_BYTES - strlen(tail), tail, strlen(tail));
+    assert_int_equal(merge(&roster, &e), 1);
+    assert_true(sherd_user_access_key(roster.users, key));
+    assert_string_equal(key, "SHVB2HIT3K7QMCKK23MR"); /* clients keep it, so it must never change */
+    sherd_roster_fini(&roster);
+
+    user.s3_secret[0] = '1';
+    assert_true(sherd_user_access_key(&user, other));
+    assert_string_not_equal(key, other);
+    user.role = SHERD_ROLE_NONE;
+    assert_false(sherd_user_access_key(&user, other));
+    user.s3_secret[5] = '\0';
+    assert_non_null(sherd_user_fault(&user));
 }
 
 static void test_order_does_not_matter(void **state)
@@ -222,6 +252,7 @@ int main(void)
         cmocka_unit_test(test_stored_bytes),
         cmocka_unit_test(test_damage_changes_nothing),
         cmocka_unit_test(test_later_fields_are_skipped),
+        cmocka_unit_test(test_s3_secret),
         cmocka_unit_test(test_order_does_not_matter),
         cmocka_unit_test(test_full_roster),
     };
