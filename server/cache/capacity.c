@@ -2,6 +2,7 @@
 
 #include <sys/param.h>
 
+#include "coord/map/claim.h"
 #include "coord/operation/chunk.h"
 
 enum {
@@ -246,14 +247,17 @@ static enum sherd_space admit_value(struct sherd_capacity *capacity,
     return SHERD_SPACE_FREE;
 }
 
-/* A transaction may name absent keys among those that it deletes. Their tombstones free nothing, so
- * they leave half of the reserve for repairs. */
-static bool has_room_for_lock(const struct sherd_store *store, const struct sherd_request *r)
+/* A transaction may name absent keys among those that it deletes, and a gateway writes a claim
+ * before it deletes. Neither frees anything itself, so they leave half of the reserve for repairs.
+ */
+static bool has_room_for_lock_or_claim(const struct sherd_store *store,
+                                       const struct sherd_request *r)
 {
     const unsigned lock = SHERD_META_TOMBSTONE | SHERD_META_PROVISIONAL;
+    bool is_lock = r->kind == SHERD_PREPARE && (r->meta.flags & lock) == lock;
     struct sherd_store_stats stats;
 
-    if (r->kind != SHERD_PREPARE || (r->meta.flags & lock) != lock) return false;
+    if (!is_lock && !sherd_is_claim(r->key, r->meta.size)) return false;
     store->ops->stats(store, &stats);
     return store->ops->has_room(store, r->key.size, (stats.bytes_max - stats.bytes_soft_max) / 2,
                                 true);
@@ -271,11 +275,11 @@ enum sherd_space sherd_capacity_admit(struct sherd_capacity *capacity,
         return SHERD_SPACE_FREE;
     ns = sherd_namespaces_of_partition(&capacity->caches->partitions->namespaces, r->partition);
     if (ns && r->kind == SHERD_PREPARE && !(r->flags & SHERD_FROM_RESERVE) &&
-        !(r->meta.flags & SHERD_META_TOMBSTONE))
+        !(r->meta.flags & SHERD_META_TOMBSTONE) && !sherd_is_claim(r->key, r->meta.size))
         return admit_value(capacity, ns, r, record);
     if (store->ops->has_room(store, r->key.size, r->shard.size,
                              sherd_request_may_use_reserve(r, record)) ||
-        has_room_for_lock(store, r))
+        has_room_for_lock_or_claim(store, r))
         return SHERD_SPACE_FREE;
     return prospect(capacity, store, r->shard.size, false);
 }

@@ -2,7 +2,7 @@
  *
  * Three limits apply to a new value. Its store must have space for it. A cache must also leave a
  * little of that space to the other namespaces. And its namespace must stay within this node's
- * share of the quota. Deletes, Finishes and repairs are bound only by the store's reserve.
+ * share of the quota. Deletes, claims, Finishes and repairs are bound only by the store's reserve.
  *
  * A writer is told to wait only if enough space can be made for it. Otherwise it is refused
  * for good, and nothing is evicted on its behalf. */

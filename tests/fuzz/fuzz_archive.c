@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "client/api/client.h"
 #include "client/api/snapshot/archive.h"
 #include "client/base/write_all.h"
 #include "tests/fuzz/fuzz.h"
@@ -11,12 +12,12 @@
 static void check_record(const struct sherd_archive_reader *r,
                          const struct sherd_archive_record *record)
 {
-    SHERD_ASSERT(record->key.size <= SHERD_KEY_MAX && record->data.size <= SHERD_VALUE_MAX);
+    SHERD_ASSERT(record->key.size <= SHERD_KEY_BYTES_MAX && record->data.size <= SHERD_VALUE_MAX);
     SHERD_ASSERT(r->ns_count <= SHERD_NS_MAX && r->missing <= SHERD_LARGE_MAX);
     if (record->kind == SHERD_ARCHIVE_END) SHERD_ASSERT(r->begins > 0 && r->missing == 0);
     if (record->kind != SHERD_ARCHIVE_VALUE && record->kind != SHERD_ARCHIVE_DELETE) return;
     SHERD_ASSERT(r->begins > 0 && record->ns < r->ns_count);
-    SHERD_ASSERT(record->key.size > 0 && *(const uint8_t *)record->key.data != 0);
+    SHERD_ASSERT(sherd_client_is_any_key(record->key));
     if (record->kind == SHERD_ARCHIVE_VALUE)
         SHERD_ASSERT(record->data.size + r->missing == record->size);
 }

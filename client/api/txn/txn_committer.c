@@ -5,6 +5,7 @@
 
 #include "client/engine/maps.h"
 #include "client/engine/resolve.h"
+#include "coord/map/claim.h"
 #include "coord/map/decision.h"
 
 enum {
@@ -138,6 +139,18 @@ static void on_resolved(void *context, uint64_t tag, enum sherd_outcome outcome)
     on_task_done(context, (uint16_t)tag, outcome, SHERD_BALLOT_ZERO, 0);
 }
 
+static bool only_deletes_and_claims(const struct sherd_txn_keys *keys)
+{
+    for (uint16_t i = 0; i < keys->count; i++) {
+        const struct sherd_txn_item *item = keys->items[i];
+
+        if (keys->states[i].writes && !item->deletes &&
+            !sherd_is_claim(item->key, sherd_txn_value_bytes(&item->value)))
+            return false;
+    }
+    return true;
+}
+
 static int submit(struct sherd_committer *c, struct task *task)
 {
     struct sherd_txn_item *item =
@@ -147,6 +160,8 @@ static int submit(struct sherd_committer *c, struct task *task)
 
     if (c->machine.phase == SHERD_TRANSACTION_RESOLVING)
         return sherd_resolve(c->engine, c->machine.id, SHERD_ASK_END, on_resolved, c, task->index);
+    if (c->machine.phase == SHERD_TRANSACTION_DECIDING && only_deletes_and_claims(c->keys))
+        task->protocol.frees_room = true;
     item->op = sherd_txn_item_op(item, deletes ? SHERD_OP_TXN_DELETE : SHERD_OP_TXN_SET);
     /* A COMMIT carries no value, and is to take no space in the congestion window. */
     if (is_decided) item->op.value.size = item->op.attributes.size = 0;
