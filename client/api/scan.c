@@ -135,7 +135,7 @@ static int flush_deletes(struct deletion *d)
 
         /* With CONFLICT and NOT_FOUND, somebody else has written or deleted the key meanwhile. */
         if (op->outcome == SHERD_OK) {
-            d->deleted += sherd_client_is_key(op->key);
+            d->deleted += sherd_client_is_key_in(op->ns, op->key);
         } else if (op->outcome != SHERD_CONFLICT && op->outcome != SHERD_NOT_FOUND) {
             /* LOST again means that the marker is not the one that was listed. */
             d->scan.outcome = op->outcome == SHERD_LOST ? SHERD_CONFLICT : op->outcome;

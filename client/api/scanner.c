@@ -66,6 +66,8 @@ struct sherd_scanner {
     uint8_t texts[];
 };
 
+static bool is_reserved(const struct sherd_scanner *s) { return sherd_ns_is_reserved(s->probe.ns); }
+
 /* ---- positions ---- */
 
 /* It is never 0, which stands for the end of a scan. */
@@ -133,7 +135,7 @@ static void begin_behind_key(struct sherd_scanner *s, const struct sherd_namespa
 {
     const struct sherd_map *map = sherd_engine_map(s->engine);
     uint8_t bytes[SHERD_KEY_BYTES_MAX];
-    struct sherd_bytes key = {bytes, sherd_key_in(ns->id, s->after, bytes)};
+    struct sherd_bytes key = {bytes, sherd_key_in_space(ns->id, is_reserved(s), s->after, bytes)};
 
     s->part = (uint16_t)(sherd_maps_partition_of(map, key) - ns->first);
     s->position = position_of(s->part, sherd_maps_hash_key(map, key));
@@ -155,9 +157,10 @@ static void begin_at_position(struct sherd_scanner *s)
 static const struct sherd_namespace *namespace_of(const struct sherd_scanner *s)
 {
     const struct sherd_map *map = sherd_engine_map(s->engine);
+    uint32_t number = sherd_ns_number(s->probe.ns);
 
-    if (s->probe.ns == 0) return sherd_engine_namespace(s->engine);
-    return sherd_namespaces_numbered(&map->namespaces, (uint16_t)(s->probe.ns - 1));
+    if (number == 0) return sherd_engine_namespace(s->engine);
+    return sherd_namespaces_numbered(&map->namespaces, (uint16_t)(number - 1));
 }
 
 static void on_raft_page(void *context, enum sherd_outcome outcome);
@@ -178,13 +181,16 @@ static void begin_raft(struct sherd_scanner *s)
 static void begin(struct sherd_scanner *s, const struct sherd_namespace *ns)
 {
     s->has_begun = true;
-    s->probe.ns = ns->id + 1U;
+    s->probe.ns = (ns->id + 1U) | (s->probe.ns & SHERD_NS_RESERVED);
     s->probe.is_cache = ns->kind == SHERD_CACHE;
     s->first_partition = ns->first;
     s->part_count = ns->partitions;
-    s->node_prefix = (struct sherd_bytes){s->node_prefix_bytes,
-                                          sherd_key_in(ns->id, s->prefix, s->node_prefix_bytes)};
-    if (ns->strategy == SHERD_STRATEGY_RAFT)
+    s->node_prefix = (struct sherd_bytes){
+        s->node_prefix_bytes,
+        sherd_key_in_space(ns->id, is_reserved(s), s->prefix, s->node_prefix_bytes)};
+    if (ns->strategy == SHERD_STRATEGY_RAFT && is_reserved(s))
+        s->part = s->part_count; /* it has no reserved keys */
+    else if (ns->strategy == SHERD_STRATEGY_RAFT)
         begin_raft(s);
     else if (s->position == 0 && s->after.size != 0)
         begin_behind_key(s, ns);
@@ -199,8 +205,9 @@ static bool is_wanted(const struct sherd_scanner *s, const struct sherd_listed *
     struct sherd_bytes key = sherd_key_within(listed->key);
     struct sherd_chunk chunk;
 
-    return listed->answers.count > 0 &&
-           (sherd_client_is_key(key) || (s->wants_chunks && sherd_chunk_parse(key, &chunk)));
+    if (listed->answers.count == 0) return false;
+    if (is_reserved(s)) return sherd_key_is_reserved(key) && sherd_client_is_any_key(key);
+    return sherd_client_is_key(key) || (s->wants_chunks && sherd_chunk_parse(key, &chunk));
 }
 
 static void take_key(struct sherd_scanner *s, const struct sherd_walk *w)
@@ -336,10 +343,12 @@ static struct sherd_bytes copy_text(uint8_t *to, struct sherd_bytes from)
 int sherd_scan_begin(struct sherd_client *c, const struct sherd_scan_options *options,
                      uint64_t position, struct sherd_scanner **out)
 {
+    size_t key_max = sherd_ns_is_reserved(options->ns) ? SHERD_RESERVED_KEY_MAX : SHERD_KEY_MAX;
+
     *out = NULL;
-    if (options->prefix.size > SHERD_KEY_MAX || options->ns > UINT16_MAX ||
+    if (options->prefix.size > key_max || sherd_ns_number(options->ns) > UINT16_MAX ||
         options->delimiter.size != 0 ||
-        (options->after.size != 0 && !sherd_client_is_key(options->after)))
+        (options->after.size != 0 && !sherd_client_is_key_in(options->ns, options->after)))
         return -EINVAL;
 
     struct sherd_scanner *s = calloc(1, sizeof(*s) + options->prefix.size + options->after.size);
