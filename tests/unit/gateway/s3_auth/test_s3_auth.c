@@ -231,9 +231,9 @@ static void test_no_damaged_body_is_accepted(void **state)
             r.input.size = at;
             assert_non_null(replay_body(&r, SIZE_MAX));
             r.input.size = size;
-            body[at] ^= 4;
+            body[at] ^= 2;
             assert_non_null(replay_body(&r, SIZE_MAX));
-            body[at] ^= 4;
+            body[at] ^= 2;
         }
     }
 }
