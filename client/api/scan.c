@@ -1,6 +1,9 @@
-/* scan.c - the scans that wait, and the acceptance of lost values. Both take their pages from a
- * scanner (scanner.h), so they agree on what is lost. */
+/* scan.c - the scans that wait, and the acceptance of lost values. They take their pages from a
+ * scanner (scanner.h), or from a lister (sherd/list.h) if the keys are wanted in their order. Both
+ * use the same probe, so they agree on what is lost. */
 #include <errno.h>
+#include <sherd/list.h>
+#include <sys/param.h>
 
 #include "client/api/client.h"
 #include "client/api/completion.h"
@@ -60,14 +63,60 @@ static int hand_out(struct scan *s)
     return 0;
 }
 
+/* Returns false if the caller has stopped. */
+static bool hand_out_items(const struct key_scan *k, const struct sherd_list_page *page)
+{
+    for (const struct sherd_list_item *i = page->items; i < page->items + page->count; i++) {
+        const struct sherd_scanned key = {
+            .key = i->key, .size = i->size, .is_lost = i->is_lost, .is_prefix = i->is_prefix};
+
+        if (!k->each(k->context, &key)) return false;
+    }
+    return true;
+}
+
+/* Sets `is_over`, unless the namespace is not ordered and nothing has been handed out. */
+static int list_keys(struct key_scan *k, const struct sherd_scan_options *o)
+{
+    const struct sherd_list_options options = {o->ns, o->prefix, o->after, o->delimiter};
+    struct scan *s = &k->scan;
+    struct sherd_engine *e = sherd_client_engine(s->client);
+    struct sherd_lister *lister = NULL;
+    struct sherd_list_page page = {.has_more = true};
+    int rc = sherd_engine_check_poll(e);
+
+    if (rc == 0) rc = sherd_list_begin(s->client, &options, &lister);
+    for (size_t count = FIRST_PAGE_KEYS; rc == 0 && page.has_more;
+         count = MIN(4 * count, SHERD_LIST_PAGE_MAX)) {
+        struct sherd_completion end = {0};
+
+        rc = sherd_list_submit(lister, count, &page, sherd_completion_done, &end);
+        if (rc == 0) rc = sherd_engine_poll_until(e, &end.is_done);
+        if (rc < 0) break;
+        s->is_over |= end.outcome != SHERD_UNSUPPORTED || page.count != 0 || o->delimiter.size != 0;
+        /* The keys of a lost partition may lie anywhere, but a failure lies behind the page. */
+        if (end.outcome == SHERD_LOST) s->outcome = SHERD_LOST;
+        if (!s->is_over || !hand_out_items(k, &page)) break;
+        if (end.outcome != SHERD_OK) s->outcome = end.outcome;
+        if (end.outcome == SHERD_NO_MEMORY) rc = -ENOMEM;
+    }
+    sherd_list_end(lister);
+    return rc;
+}
+
 int sherd_scan_keys(struct sherd_client *c, const struct sherd_scan_options *options,
                     bool (*each)(void *context, const struct sherd_scanned *key), void *context,
                     enum sherd_outcome *outcome)
 {
     struct key_scan k = {.scan.client = c, .each = each, .context = context};
-    int rc = sherd_scan_begin(c, options, 0, &k.scan.scanner);
 
-    if (rc == 0) rc = take_pages(&k.scan, hand_out);
+    if (options->after.size != 0 && !sherd_client_is_key_in(options->ns, options->after))
+        return -EINVAL;
+
+    int rc = list_keys(&k, options);
+
+    if (rc == 0 && !k.scan.is_over) rc = sherd_scan_begin(c, options, 0, &k.scan.scanner);
+    if (k.scan.scanner) rc = take_pages(&k.scan, hand_out);
     if (rc == 0) *outcome = k.scan.outcome;
     return rc;
 }

@@ -70,6 +70,14 @@ static const struct sherd_namespace *namespace_of(const struct sherd_lister *l)
                                      (uint16_t)(number - 1));
 }
 
+static enum sherd_outcome check_namespace(const struct sherd_lister *l)
+{
+    const struct sherd_namespace *ns = namespace_of(l);
+
+    if (!ns) return SHERD_NO_NAMESPACE;
+    return ns->ordered ? SHERD_OK : SHERD_UNSUPPORTED;
+}
+
 /* Bytes that begin with zero would name one of sherd's own key spaces. No key has them. */
 static bool is_outside(const struct sherd_lister *l, struct sherd_bytes bytes)
 {
@@ -271,9 +279,8 @@ static bool merge_on(struct sherd_lister *l)
 static bool fill_page(void *context)
 {
     struct sherd_lister *l = context;
-    const struct sherd_namespace *ns = namespace_of(l);
 
-    if (!ns || !ns->ordered) l->failure = ns ? SHERD_UNSUPPORTED : SHERD_NO_NAMESPACE;
+    l->failure = check_namespace(l);
     while (l->failure == SHERD_OK && !l->is_complete)
         if (!(l->probe.state != SHERD_PROBE_IDLE ? collect_key(l) : merge_on(l))) return false;
     return true;
@@ -319,7 +326,7 @@ static void on_map(void *context)
     struct sherd_lister *l = context;
 
     l->failure = sherd_engine_map_outcome(l->engine);
-    if (l->failure == SHERD_OK && !namespace_of(l)) l->failure = SHERD_NO_NAMESPACE;
+    if (l->failure == SHERD_OK) l->failure = check_namespace(l);
     if (l->failure != SHERD_OK) {
         hand_out(l);
         return;
@@ -341,12 +348,12 @@ static struct sherd_bytes copy_text(uint8_t **at, const void *data, size_t size)
 int sherd_list_begin(struct sherd_client *c, const struct sherd_list_options *options,
                      struct sherd_lister **out)
 {
-    bool is_reserved = (options->ns & SHERD_NS_RESERVED) != 0;
+    bool is_reserved = sherd_ns_is_reserved(options->ns);
     size_t key_max = is_reserved ? SHERD_RESERVED_KEY_MAX : SHERD_KEY_MAX;
     size_t after_size = MIN(options->after.size, key_max); /* no key lies in between */
 
     *out = NULL;
-    if (options->prefix.size > key_max || (options->ns & ~SHERD_NS_RESERVED) > UINT16_MAX ||
+    if (options->prefix.size > key_max || sherd_ns_number(options->ns) > UINT16_MAX ||
         options->delimiter.size > SHERD_LIST_DELIMITER_MAX)
         return -EINVAL;
 
@@ -360,7 +367,7 @@ int sherd_list_begin(struct sherd_client *c, const struct sherd_list_options *op
     l->client = l->probe.client = c;
     l->engine = sherd_client_engine(c);
     l->is_reserved = is_reserved;
-    l->options.ns = options->ns & ~SHERD_NS_RESERVED;
+    l->options.ns = sherd_ns_number(options->ns);
     l->options.prefix = copy_text(&at, options->prefix.data, options->prefix.size);
     l->options.after = copy_text(&at, options->after.data, after_size);
     l->options.delimiter = copy_text(&at, options->delimiter.data, options->delimiter.size);

@@ -1,5 +1,6 @@
 /* scan.c - the keys there are. */
 #include <errno.h>
+#include <sherd/list.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -16,11 +17,12 @@ struct scan {
     bool is_terminal;  /* stdout: keys are shown escaped, and need no bar */
 };
 
-static void print_json(const struct scan *scan, struct sherd_bytes key, uint64_t size)
+static void print_json(const struct scan *scan, const struct sherd_scanned *found)
 {
-    json_t *row = json_pack("{s:I}", "size", (json_int_t)size);
+    json_t *row = json_pack("{s:I, s:o*}", "size", (json_int_t)found->size, "is_prefix",
+                            found->is_prefix ? json_true() : NULL);
 
-    cli_json_bytes(row, "key", key);
+    cli_json_bytes(row, "key", found->key);
     if (scan->count > 0) putchar(',');
     json_dumpf(row, stdout, JSON_COMPACT);
     json_decref(row);
@@ -51,7 +53,7 @@ static bool each(void *context, const struct sherd_scanned *found)
         return true;
     }
     if (scan->cli->options.json)
-        print_json(scan, found->key, found->size);
+        print_json(scan, found);
     else if (scan->cli->options.null)
         print_with_nul(scan, found->key);
     else
@@ -68,6 +70,8 @@ static const char *explain(const struct scan *scan, struct sherd_bytes prefix,
 {
     char count[CLI_COUNT_TEXT];
 
+    if (outcome == SHERD_UNSUPPORTED && scan->cli->options.delimiter)
+        return "--delimiter needs an ordered namespace; 'sherd ns set NAME --ordered on' makes one";
     if (scan->left_out == 0 && outcome == SHERD_LOST)
         return "the keys of some partitions cannot be listed, because more shards are lost than "
                "the code can rebuild; 'sherd status' says what to do";
@@ -103,6 +107,17 @@ static int finish(const struct scan *scan, struct sherd_bytes prefix, enum sherd
     return code;
 }
 
+/* 0, or an exit code. */
+static int take_delimiter(const struct cli *cli, struct sherd_bytes *out)
+{
+    if (!cli->options.delimiter) return 0;
+    *out = (struct sherd_bytes){cli->options.delimiter, strlen(cli->options.delimiter)};
+    if (out->size == 0 || out->size > SHERD_LIST_DELIMITER_MAX)
+        return cli_fail(cli, CLI_USAGE, "--delimiter must have 1 to %d bytes",
+                        SHERD_LIST_DELIMITER_MAX);
+    return cli->options.lost ? cli_fail(cli, CLI_USAGE, "give --lost or --delimiter, not both") : 0;
+}
+
 static int run_scan(struct cli *cli)
 {
     struct scan scan = {.cli = cli, .is_terminal = isatty(STDOUT_FILENO) == 1};
@@ -120,6 +135,7 @@ static int run_scan(struct cli *cli)
         code = cli_key(cli, cli->words[0], &range.prefix);
     if (code == 0 && cli->options.after && cli->options.after[0] != '\0')
         code = cli_key(cli, cli->options.after, &range.after);
+    if (code == 0) code = take_delimiter(cli, &range.delimiter);
     if (code == 0) code = cli_session_open(cli, CLI_TIMEOUT_MS, &session);
     if (code != 0) return code;
     cli_bar_init(&scan.bar, cli, "scan", 0);
@@ -135,17 +151,21 @@ const struct cli_command cli_scan = {
     .name = "scan",
     .arguments = "[PREFIX]",
     .summary = "prints the keys that begin with PREFIX",
-    .help = "One key a line, in an order that only says how to go on. Each is read as of now; the\n"
-            "whole is no snapshot, but has every key that was there all the time. A key with a\n"
-            "newline is printed escaped, so that line is not the key: use -0 or --json.\n"
-            "Keys whose values are LOST are left out: it then says how many (--json: .left_out),\n"
-            "and the exit code is 7. --lost lists those keys instead of the others. Nobody knows\n"
-            "the keys of a lost partition: then the exit code is 7 with --lost too.\n\n"
-            "  sherd scan --lost\n"
-            "  sherd scan -0 user/ | xargs -0 sherd mget --\n"
-            "  sherd scan user/ --limit 1000\n"
-            "  sherd scan user/ --limit 1000 --after \"$last_of_these\"\n",
-    .options = CLI_TAKES(LIMIT) | CLI_TAKES(AFTER) | CLI_TAKES(LOST) | CLI_TAKES(NUL),
+    .help =
+        "One key a line, sorted by bytes if the namespace is ordered, as stores are by default.\n"
+        "Otherwise the order only says how to go on. Each key is read as of now; the\n"
+        "whole is no snapshot, but has every key that was there all the time. A key with a\n"
+        "newline is printed escaped, so that line is not the key: use -0 or --json.\n"
+        "Keys whose values are LOST are left out: it then says how many (--json: .left_out),\n"
+        "and the exit code is 7. --lost lists those keys instead of the others. Nobody knows\n"
+        "the keys of a lost partition: then the exit code is 7 with --lost too.\n\n"
+        "  sherd scan --lost\n"
+        "  sherd scan photos/ --delimiter /\n"
+        "  sherd scan -0 user/ | xargs -0 sherd mget --\n"
+        "  sherd scan user/ --limit 1000\n"
+        "  sherd scan user/ --limit 1000 --after \"$last_of_these\"\n",
+    .options = CLI_TAKES(LIMIT) | CLI_TAKES(AFTER) | CLI_TAKES(LOST) | CLI_TAKES(NUL) |
+               CLI_TAKES(DELIMITER),
     .only_reads = true,
     .words_max = 1,
     .run = run_scan,
