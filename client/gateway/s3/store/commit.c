@@ -44,9 +44,11 @@ static void repeat(struct s3_commit *c)
         check(c, read_head(c));
 }
 
-/* ---- One key: neither the old nor the new head names blobs ---- */
+/* ---- One key: no blob is published or freed ---- */
 
 static bool is_alone(const struct s3_commit *c) { return c->consumed.size == 0 && !c->tidied; }
+
+static bool needs_head(const struct s3_commit *c) { return c->if_match || c->kept; }
 
 static void on_written(struct sherd_op *op)
 {
@@ -54,7 +56,7 @@ static void on_written(struct sherd_op *op)
     enum sherd_outcome outcome = op->outcome;
 
     sherd_value_fini(&op->result);
-    if (outcome == SHERD_CONFLICT && c->if_absent && !c->if_match)
+    if (outcome == SHERD_CONFLICT && c->if_absent && !needs_head(c))
         refuse(c, S3_COMMIT_PRECONDITION);
     else if (outcome == SHERD_CONFLICT || outcome == SHERD_NOT_FOUND || outcome == SHERD_LOST)
         repeat(c);
@@ -136,15 +138,17 @@ static int transact(struct s3_commit *c, const struct s3_group *replaced)
 
 static void decide(struct s3_commit *c, const struct s3_head *old, struct sherd_version version)
 {
-    bool has_blobs = old && old->manifest.size > 0;
+    bool frees_blobs = old && old->manifest.size > 0 && !c->kept;
 
     if (c->if_match && !old)
         refuse(c, S3_COMMIT_NO_OBJECT);
     else if (old &&
              (c->if_absent || (c->if_match && !s3_etag_is_listed(c->if_match, old->etag, false))))
         refuse(c, S3_COMMIT_PRECONDITION);
-    else if (has_blobs || !is_alone(c))
-        check(c, transact(c, has_blobs ? &old->group : NULL));
+    else if (c->kept && !(old && s3_head_has_group(old, *c->kept)))
+        refuse(c, S3_COMMIT_CONTENDED);
+    else if (frees_blobs || !is_alone(c))
+        check(c, transact(c, frees_blobs ? &old->group : NULL));
     else if (!old && c->head.size == 0)
         c->done(c, SHERD_OK);
     else
@@ -160,7 +164,8 @@ static void on_read(struct sherd_op *op)
     op->result = (struct sherd_value){.version = found.version};
     if (op->outcome == SHERD_NOT_FOUND)
         decide(c, NULL, found.version);
-    else if (op->outcome == SHERD_LOST && found.version.clock != 0 && !c->if_match && !c->if_absent)
+    else if (op->outcome == SHERD_LOST && found.version.clock != 0 && !needs_head(c) &&
+             !c->if_absent)
         check(c, transact(c, NULL)); /* a lost object can be replaced or removed */
     else if (op->outcome != SHERD_OK)
         c->done(c, op->outcome);
@@ -178,5 +183,5 @@ int s3_commit_submit(struct s3_commit *c)
     s3_key_head(&c->key, c->place.bucket, c->place.key);
     c->refusal = S3_COMMIT_NOT_REFUSED;
     c->deadline_ms = gateway_now_ms() + CONTENTION_MS;
-    return is_alone(c) && c->head.size > 0 && !c->if_match ? write_alone(c, NULL) : read_head(c);
+    return is_alone(c) && c->head.size > 0 && !needs_head(c) ? write_alone(c, NULL) : read_head(c);
 }

@@ -28,6 +28,9 @@ struct s3_commit {
     struct sherd_version consumed_version;
     /* If not NULL, this group is claimed too, which frees what the new head does not name. */
     const struct s3_group *tidied;
+    /* If not NULL, the new head names the same blobs as the present one, which must have this
+     * group. Otherwise the commit is refused as contended. */
+    const struct s3_group *kept;
 
     /* Called once, never from within s3_commit_submit(), and may free the commit. After CONFLICT,
      * `refusal` says why. BAD_VALUE: the present head has an unknown format. */

@@ -1,0 +1,106 @@
+/* CopyObject. Objects share no blobs, so the bytes are streamed through the gateway. Only a copy of
+ * an object onto itself, which changes its metadata, keeps them. */
+#include <string.h>
+
+#include "client/gateway/s3/api/copy_source.h"
+#include "client/gateway/s3/api/handlers.h"
+#include "client/gateway/s3/api/object_draft.h"
+
+struct copy {
+    struct s3_source source;
+    struct s3_draft draft;
+    bool replaces_headers;
+    enum s3_algorithm algorithm; /* that the request asks for */
+};
+
+static enum s3_algorithm algorithm_of(const struct s3_head *head)
+{
+    const char *dash = strrchr(head->checksum_name, '-');
+
+    return dash ? s3_algorithm_parse(dash + 1) : S3_ALGORITHM_NONE;
+}
+
+static void reply(struct s3_request *r)
+{
+    const struct copy *c = r->state;
+    const struct s3_head *head = &c->draft.head;
+    enum s3_algorithm algorithm = algorithm_of(head);
+    struct gateway_buffer xml = {0};
+
+    s3_xml_begin(&xml, "CopyObjectResult");
+    s3_xml_time(&xml, "LastModified", head->modified_ms);
+    gateway_buffer_printf(&xml, "<ETag>&quot;%s&quot;</ETag>", head->etag);
+    if (algorithm != S3_ALGORITHM_NONE)
+        s3_xml_text(&xml, s3_algorithm_element(algorithm), head->checksum);
+    s3_xml_close(&xml, "CopyObjectResult");
+    s3_reply_xml(r, &xml);
+}
+
+static void on_copied(struct s3_request *r)
+{
+    struct copy *c = r->state;
+
+    if (!c->draft.writer && !s3_draft_add(&c->draft, http_view(&c->source.bytes))) return;
+    s3_draft_set_digests(&c->draft, c->source.md5.digest, &c->source.checksum);
+    s3_draft_publish(&c->draft, reply);
+}
+
+static void keep_blobs(struct copy *c)
+{
+    struct sherd_bytes headers = c->draft.head.headers;
+
+    c->draft.head = c->source.object.head;
+    c->draft.head.headers = headers;
+    c->draft.commit.kept = &c->draft.head.group;
+    s3_draft_publish(&c->draft, reply);
+}
+
+static void on_source(struct s3_request *r)
+{
+    struct copy *c = r->state;
+    const struct s3_place *from = &c->source.object.place;
+    const struct s3_head *head = &c->source.object.head;
+    bool is_same = from->bucket == r->bucket.id && http_bytes_equal(from->key, r->key);
+
+    if (is_same && !c->replaces_headers && c->algorithm == S3_ALGORITHM_NONE &&
+        !s3_request_header(r, "x-amz-storage-class")) {
+        s3_fail_with(r, S3_INVALID_REQUEST,
+                     "A copy of an object onto itself must replace its metadata or checksum.");
+        return;
+    }
+    if (!c->replaces_headers) c->draft.head.headers = head->headers;
+    c->source.algorithm = c->algorithm != S3_ALGORITHM_NONE ? c->algorithm : algorithm_of(head);
+    if (is_same && head->manifest.size > 0 && c->source.algorithm == algorithm_of(head))
+        keep_blobs(c);
+    else if (s3_draft_open(&c->draft, head->size))
+        s3_source_copy(r, c->draft.writer, on_copied);
+}
+
+static void run(struct s3_request *r)
+{
+    struct copy *c = r->state;
+    const char *directive = s3_request_header(r, "x-amz-metadata-directive");
+    const char *algorithm = s3_request_header(r, "x-amz-checksum-algorithm");
+
+    c->replaces_headers = directive && strcmp(directive, "REPLACE") == 0;
+    if (algorithm) c->algorithm = s3_algorithm_parse(algorithm);
+    if (directive && !c->replaces_headers && strcmp(directive, "COPY") != 0)
+        s3_fail_with(r, S3_INVALID_ARGUMENT, "x-amz-metadata-directive must be COPY or REPLACE.");
+    else if (algorithm && c->algorithm == S3_ALGORITHM_NONE)
+        s3_fail_with(r, S3_INVALID_REQUEST, "x-amz-checksum-algorithm names no known algorithm.");
+    else if (s3_request_header(r, "x-amz-copy-source-range"))
+        s3_fail_with(r, S3_INVALID_ARGUMENT, "Only UploadPartCopy takes a range.");
+    else if (s3_draft_init(&c->draft, r, c->replaces_headers))
+        s3_source_open(r, on_source);
+}
+
+static void fini(struct s3_request *r)
+{
+    struct copy *c = r->state;
+
+    s3_draft_fini(&c->draft);
+    s3_source_fini(&c->source);
+}
+
+const struct s3_handler s3_copy_object = {
+    .state_size = sizeof(struct copy), .run = run, .fini = fini};

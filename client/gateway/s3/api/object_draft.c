@@ -1,0 +1,112 @@
+#include "client/gateway/s3/api/object_draft.h"
+
+#include <errno.h>
+#include <sys/param.h>
+
+bool s3_draft_init(struct s3_draft *d, struct s3_request *r, bool takes_headers)
+{
+    d->request = r;
+    if (!s3_object_prepare_commit(r, &d->commit)) return false;
+    if (takes_headers && !s3_object_take_headers(r, &d->headers)) return false;
+    d->head.headers = http_view(&d->headers);
+    return true;
+}
+
+void s3_draft_fini(struct s3_draft *d)
+{
+    s3_writer_free(d->writer);
+    gateway_buffer_fini(&d->headers);
+    gateway_buffer_fini(&d->bytes);
+    gateway_buffer_fini(&d->manifest);
+    gateway_buffer_fini(&d->encoded);
+}
+
+bool s3_draft_open(struct s3_draft *d, uint64_t size)
+{
+    struct s3_request *r = d->request;
+
+    if (size > S3_OBJECT_MAX)
+        return s3_fail_with(r, S3_ENTITY_TOO_LARGE, "The limit for an object is 1 TiB.");
+    if (!s3_request_hold(r, MIN(size, S3_WRITER_BYTES))) return false;
+    d->head.size = size;
+    if (size <= S3_INLINE_MAX)
+        return gateway_buffer_reserve(&d->bytes, size) || s3_fail_outcome(r, SHERD_NO_MEMORY);
+
+    struct s3_blob blob = {.id = s3_blob_random_id(), .size = size};
+    s3_manifest_add(&d->manifest, blob);
+    d->head.manifest = http_view(&d->manifest);
+    d->head.group = s3_group_random();
+    if (!d->manifest.has_failed)
+        d->writer = s3_writer_new(&d->commit.place, d->head.group, blob.id);
+    return d->writer || s3_fail_outcome(r, SHERD_NO_MEMORY);
+}
+
+bool s3_draft_add(struct s3_draft *d, struct sherd_bytes bytes)
+{
+    enum sherd_outcome outcome = SHERD_OK;
+
+    if (d->writer) {
+        outcome = s3_writer_add(d->writer, bytes);
+    } else {
+        gateway_buffer_add(&d->bytes, bytes.data, bytes.size);
+        d->head.bytes = http_view(&d->bytes);
+        if (d->bytes.has_failed) outcome = SHERD_NO_MEMORY;
+    }
+    if (outcome != SHERD_OK) s3_object_fail_writer(d->request, outcome);
+    return outcome == SHERD_OK;
+}
+
+void s3_draft_set_digests(struct s3_draft *d, const uint8_t md5[S3_MD5_SIZE],
+                          const struct s3_checksum *checksum)
+{
+    bool has_checksum = checksum->algorithm != S3_ALGORITHM_NONE;
+
+    s3_object_format_etag(md5, d->etag);
+    if (has_checksum) s3_checksum_format(checksum, d->checksum);
+    d->head.etag = d->etag;
+    d->head.checksum_name = has_checksum ? s3_algorithm_header(checksum->algorithm) : "";
+    d->head.checksum = d->checksum;
+}
+
+static void on_committed(struct s3_commit *commit, enum sherd_outcome outcome)
+{
+    struct s3_draft *d = commit->context;
+
+    if (outcome != SHERD_OK) {
+        s3_object_fail_commit(d->request, commit, outcome);
+        return;
+    }
+    if (d->writer) s3_writer_set_published(d->writer);
+    s3_request_confirm_bucket(d->request, d->published);
+}
+
+static void on_stored(void *context, enum sherd_outcome outcome)
+{
+    struct s3_draft *d = context;
+
+    if (outcome != SHERD_OK) {
+        s3_object_fail_writer(d->request, outcome);
+        return;
+    }
+    if (d->writer) {
+        d->commit.consumed = s3_writer_claim_key(d->writer);
+        d->commit.consumed_version = s3_writer_claim_version(d->writer);
+    }
+    d->head.modified_ms = sherd_now_ms(d->request->client);
+    s3_head_encode(&d->head, &d->encoded);
+    d->commit.head = http_view(&d->encoded);
+    d->commit.done = on_committed;
+    d->commit.context = d;
+    s3_request_await(d->request, d->encoded.has_failed ? -ENOMEM : s3_commit_submit(&d->commit));
+}
+
+void s3_draft_publish(struct s3_draft *d, s3_step_fn *published)
+{
+    enum sherd_outcome outcome = d->writer ? s3_writer_finish(d->writer, on_stored, d) : SHERD_OK;
+
+    d->published = published;
+    if (d->writer && outcome == SHERD_OK)
+        s3_request_wait(d->request);
+    else
+        on_stored(d, outcome);
+}
