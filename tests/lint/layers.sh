@@ -30,5 +30,7 @@ FILENAME ~ /^(ecc|coord)\// && /<sherd\/sherd\.h>/ { refuse("the library is abov
 FILENAME ~ /^coord\// && /<(sherd\/ecc\.h|zmq\.h|czmq\.h|pthread\.h|time\.h|sys\/|unistd\.h)/ {
     refuse("coord/ is pure: it has no socket, clock or thread")
 }
-FILENAME !~ /^(ecc|bench)\// && /<(isa-l|erasure_code\.h|crc\.h)/ { refuse("only ecc/ uses ISA-L") }
+FILENAME !~ /^(ecc|bench|client\/gateway\/s3\/auth)\// && /<(isa-l|erasure_code\.h|crc\.h)/ {
+    refuse("only ecc/ and the checksums of S3 use ISA-L")
+}
 END { exit failed }' "$table" {} + >&2
