@@ -1,5 +1,5 @@
 # sherd-bench: a user of the public headers alone, and of the codec.
-sherd_sources(sources . load cluster baseline report)
+sherd_sources(sources . load cluster baseline report s3)
 list(FILTER sources EXCLUDE REGEX "/(store|etcd|etcd_absent)\\.c$")
 add_executable(sherd_bench ${sources}
   ../client/base/conf_values.c) # sizes, durations and codes are spelt as everywhere else
@@ -14,7 +14,7 @@ endif()
 set_target_properties(sherd_bench PROPERTIES OUTPUT_NAME sherd-bench)
 target_include_directories(sherd_bench PRIVATE ${PROJECT_SOURCE_DIR}) # "bench/report/histogram.h"
 target_link_libraries(sherd_bench PRIVATE sherd_flags sherd sherd_ecc
-  PkgConfig::ISAL PkgConfig::ZMQ PkgConfig::JANSSON PkgConfig::BSD Threads::Threads m)
+  PkgConfig::CURL PkgConfig::ISAL PkgConfig::ZMQ PkgConfig::JANSSON PkgConfig::BSD Threads::Threads m)
 install(TARGETS sherd_bench COMPONENT cli)
 
 # What a durable store does by itself: beside the server, not a user of the public headers.

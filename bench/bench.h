@@ -36,7 +36,7 @@ struct bench_options {
     uint64_t given; /* BENCH_TAKES() of what was given */
     bool json, help, set, get, zipf, fill, verify, quorum, coalesce, echo, secure, engines;
     const char *dir, *conf, *ns, *sherd, *code, *credential; /* NULL: not given, as below */
-    const char *workload, *wanted, *format, *csv, *with;
+    const char *workload, *wanted, *format, *csv, *with, *endpoint, *bucket, *steps;
     const char *properties[BENCH_PROPERTIES_MAX + 1]; /* files, up to the first NULL */
     const char *settings[BENCH_PROPERTIES_MAX + 1];   /* NAME=VALUE, likewise */
     const char *at[BENCH_FAULTS_MAX], *faults[BENCH_FAULTS_MAX];
@@ -96,6 +96,10 @@ enum bench_option {
     BENCH_ROUNDS,
     BENCH_ECHO,
     BENCH_GOAL,
+    BENCH_ENDPOINT,
+    BENCH_BUCKET,
+    BENCH_STEPS,
+    BENCH_SIZE,
 };
 
 #define BENCH_TAKES(option) (UINT64_C(1) << BENCH_##option)
@@ -110,7 +114,7 @@ struct bench_command {
 };
 
 extern const struct bench_command bench_load, bench_run, bench_compare, bench_rebuild, bench_held,
-    bench_codec, bench_ceiling, bench_update, bench_suite, bench_report;
+    bench_codec, bench_ceiling, bench_update, bench_suite, bench_report, bench_s3;
 
 /* What it takes in all. */
 uint64_t bench_options_of(const struct bench_command *command);

@@ -23,6 +23,7 @@ enum {
     SERVERS_MAX = 32,
     BATCH_MAX = 4096,
     CELL_MS_MAX = 600000,
+    OBJECT_SIZE_MAX = 1 << 30,
 };
 
 #define FIELD(name) offsetof(struct bench_options, name)
@@ -55,7 +56,7 @@ static const struct row {
     [BENCH_WANTED] = {"wanted", TEXT, FIELD(wanted), 0, 0, "HOW",
                       "which records: zipfian, scrambled, uniform, latest or ordered"},
     [BENCH_RECORDS] = {"records", NUMBER, FIELD(records), 1, BENCH_RECORDS_MAX, "N",
-                       "that there are (default: 100000; compare --engines: 10000)"},
+                       "that there are (default: 100000; compare --engines: 10000; s3: see below)"},
     [BENCH_VALUE] = {"value", SIZE, FIELD(value_size), 0, SHERD_VALUE_MAX, "SIZE",
                      "of each record (default: 1KiB)"},
     [BENCH_KEY] = {"key", NUMBER, FIELD(key_size), BENCH_KEY_SIZE_MIN, BENCH_KEY_SIZE_MAX, "BYTES",
@@ -69,17 +70,17 @@ static const struct row {
     [BENCH_THREADS] = {"threads", NUMBER, FIELD(threads), 1, BENCH_CLIENTS_MAX, "N",
                        "-threads: as for YCSB, N clients with one operation in flight each"},
     [BENCH_DEPTH] = {"depth", NUMBER, FIELD(depth), 1, DEPTH_MAX, "N",
-                     "operations in flight, of each client (default: 64)"},
+                     "operations in flight, of each client (default: 64; s3: 16)"},
     [BENCH_TARGET] = {"target", NUMBER, FIELD(target), 0, BENCH_TARGET_MAX, "RATE",
                       "-target: operations a second that arrive, ended or not; 0: no fixed rate"},
     [BENCH_RUNS] = {"runs", NUMBER, FIELD(runs), 1, BENCH_RUNS_MAX, "N",
-                    "repeat, and report the median run (default: 5; run, load: 1)"},
+                    "repeat, and report the median run (default: 5; run, load: 1; s3: 3)"},
     [BENCH_WARMUP] = {"warmup", NUMBER, FIELD(warmup), 0, BENCH_RECORDS_MAX, "N",
                       "operations before each run; only failures count (default: a tenth)"},
     [BENCH_SEED] = {"seed", NUMBER, FIELD(seed), 0, INT64_MAX, "N",
                     "the same choices again (default: others each time)"},
     [BENCH_TIMEOUT] = {"timeout", MILLISECONDS, FIELD(timeout_ms), 1, TIMEOUT_MS_MAX, "MS",
-                       "deadline of an operation (default: 5000)"},
+                       "deadline of an operation (default: 5000; s3: 120000)"},
     [BENCH_FILL] = {"fill", FLAG, FIELD(fill), 0, 0, "",
                     "what is not found is written, as with a cache; reports the hits"},
     [BENCH_VERIFY] = {"verify", FLAG, FIELD(verify), 0, 0, "",
@@ -121,6 +122,14 @@ static const struct row {
     [BENCH_ECHO] = {"echo", FLAG, FIELD(echo), 0, 0, "",
                     "be one echo server, and print its endpoint; ceiling starts them so itself"},
     [BENCH_GOAL] = {"goal", NUMBER, FIELD(goal), 1, BENCH_GOAL_MAX, "N", "only this one (default: all)"},
+    [BENCH_ENDPOINT] = {"endpoint", TEXT, FIELD(endpoint), 0, 0, "URL",
+                        "of the S3 server, such as http://127.0.0.1:9000"},
+    [BENCH_BUCKET] = {"bucket", TEXT, FIELD(bucket), 0, 0, "NAME",
+                      "created if it is missing (default: sherd-bench)"},
+    [BENCH_SIZE] = {"size", SIZE, FIELD(value_size), 0, OBJECT_SIZE_MAX, "SIZE",
+                    "of each object (default: 1KiB)"},
+    [BENCH_STEPS] = {"steps", TEXT, FIELD(steps), 0, 0, "NAMES",
+                     "load, put, get or list; several, with commas (default: all)"},
 };
 /* clang-format on */
 
