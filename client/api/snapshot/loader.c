@@ -1,13 +1,23 @@
 #include "client/api/snapshot/loader.h"
 
+#include <errno.h>
 #include <sherd/async.h>
+#include <stdlib.h>
 
 #include "client/value/key_space.h"
 #include "coord/base/bytes.h"
+#include "coord/map/claim.h"
 
 enum { RETRIES = 3 };
 
-int sherd_loader_flush(struct sherd_loader *l)
+struct sherd_held_claim {
+    struct sherd_held_claim *next;
+    uint32_t ns;
+    struct sherd_archive_record record; /* it points into `bytes` */
+    uint8_t bytes[];
+};
+
+static int flush(struct sherd_loader *l)
 {
     size_t done = 0;
     int rc = 0;
@@ -45,7 +55,7 @@ static int add(struct sherd_loader *l, struct sherd_op write)
 {
     size_t size = write.key.size + write.attributes.size + write.value.size;
     bool fits = l->count < SHERD_LOADER_KEYS && l->size + size <= sizeof(l->bytes);
-    int rc = fits ? 0 : sherd_loader_flush(l);
+    int rc = fits ? 0 : flush(l);
 
     if (rc < 0) return rc;
     write.ns = sherd_ns_of_key(write.ns, write.key);
@@ -81,7 +91,7 @@ static int take_value(struct sherd_loader *l, uint32_t ns,
     }
     if (record->size <= SHERD_VALUE_MAX) return add(l, write);
 
-    int rc = sherd_loader_flush(l);
+    int rc = flush(l);
 
     if (rc == 0) rc = sherd_put_open(l->client, &write, 0, &l->upload);
     if (rc == 0) sherd_put_expect(l->upload, record->size);
@@ -89,7 +99,7 @@ static int take_value(struct sherd_loader *l, uint32_t ns,
     return rc;
 }
 
-void sherd_loader_fini(struct sherd_loader *l)
+static void end_upload(struct sherd_loader *l)
 {
     sherd_put_end(l->upload);
     l->upload = NULL;
@@ -110,17 +120,72 @@ static int take_part(struct sherd_loader *l, struct sherd_bytes part)
     l->has_written = true;
     for (unsigned i = 0; rc == 0 && i <= RETRIES && commit.outcome == SHERD_UNCERTAIN; i++)
         rc = sherd_put_commit(l->upload, &commit);
-    sherd_loader_fini(l);
+    end_upload(l);
     return sherd_ledger_check(l->ledger, rc, commit.outcome, NULL);
+}
+
+static int take(struct sherd_loader *l, uint32_t ns, const struct sherd_archive_record *record)
+{
+    switch (record->kind) {
+    case SHERD_ARCHIVE_VALUE: return take_value(l, ns, record);
+    case SHERD_ARCHIVE_PART: return take_part(l, record->data);
+    case SHERD_ARCHIVE_CANCEL: end_upload(l); return 0;
+    default: return delete_key(l, ns, record->key);
+    }
+}
+
+static struct sherd_bytes move_to(uint8_t **at, struct sherd_bytes bytes)
+{
+    struct sherd_bytes copy = {*at, bytes.size};
+
+    *at = sherd_bytes_put(*at, bytes);
+    return copy;
+}
+
+static int hold(struct sherd_loader *l, uint32_t ns, const struct sherd_archive_record *record)
+{
+    struct sherd_held_claim *claim =
+        malloc(sizeof(*claim) + record->key.size + record->attributes.size + record->data.size);
+
+    if (!claim) return -ENOMEM;
+
+    uint8_t *at = claim->bytes;
+
+    *claim = (struct sherd_held_claim){.ns = ns, .record = *record};
+    claim->record.key = move_to(&at, record->key);
+    claim->record.attributes = move_to(&at, record->attributes);
+    claim->record.data = move_to(&at, record->data);
+    *(l->last_claim ? &l->last_claim->next : &l->first_claim) = claim;
+    l->last_claim = claim;
+    return 0;
 }
 
 int sherd_loader_take(struct sherd_loader *l, uint32_t ns,
                       const struct sherd_archive_record *record)
 {
-    switch (record->kind) {
-    case SHERD_ARCHIVE_VALUE: return take_value(l, ns, record);
-    case SHERD_ARCHIVE_PART: return take_part(l, record->data);
-    case SHERD_ARCHIVE_CANCEL: sherd_loader_fini(l); return 0;
-    default: return delete_key(l, ns, record->key);
+    bool has_key = record->kind != SHERD_ARCHIVE_PART && record->kind != SHERD_ARCHIVE_CANCEL;
+
+    return has_key && sherd_is_claim(record->key, 0) ? hold(l, ns, record) : take(l, ns, record);
+}
+
+int sherd_loader_finish(struct sherd_loader *l)
+{
+    int rc = flush(l);
+
+    for (const struct sherd_held_claim *c = l->first_claim; rc == 0 && c; c = c->next)
+        rc = take(l, c->ns, &c->record);
+    return rc < 0 ? rc : flush(l);
+}
+
+void sherd_loader_fini(struct sherd_loader *l)
+{
+    end_upload(l);
+    while (l->first_claim) {
+        struct sherd_held_claim *claim = l->first_claim;
+
+        l->first_claim = claim->next;
+        free(claim);
     }
+    l->last_claim = NULL;
+    l->count = l->size = 0;
 }

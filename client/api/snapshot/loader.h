@@ -1,13 +1,17 @@
 /* loader.h - writes the keys of an archive to a cluster, in batches and in their order.
  *
  * It repeats a write whose outcome is unknown. That is safe because nobody else writes these keys.
- */
+ *
+ * Claims (coord/map/claim.h) are held back until the end. A gateway that found one earlier would
+ * delete the data of an object whose head is still to come. */
 #ifndef SHERD_CLIENT_API_SNAPSHOT_LOADER_H
 #define SHERD_CLIENT_API_SNAPSHOT_LOADER_H
 
 #include "client/api/snapshot/ledger.h"
 
 enum { SHERD_LOADER_KEYS = 1024, SHERD_LOADER_BYTES = 16 << 20 };
+
+struct sherd_held_claim;
 
 /* The owner sets the first two members and zeroes the rest. */
 struct sherd_loader {
@@ -16,6 +20,7 @@ struct sherd_loader {
     bool has_written;
     struct sherd_upload *upload; /* NULL while the parts of a large value are skipped */
     uint32_t missing;            /* bytes of it */
+    struct sherd_held_claim *first_claim, *last_claim;
     size_t count, size;
     struct sherd_op writes[SHERD_LOADER_KEYS];
     uint8_t bytes[SHERD_LOADER_BYTES]; /* of their keys, attributes and values */
@@ -26,9 +31,10 @@ struct sherd_loader {
 int sherd_loader_take(struct sherd_loader *l, uint32_t ns,
                       const struct sherd_archive_record *record);
 
-/* Waits until all that it has taken is written. */
-int sherd_loader_flush(struct sherd_loader *l);
+/* Waits until all that it has taken is written, the claims last. */
+int sherd_loader_finish(struct sherd_loader *l);
 
+/* Drops all that it has taken and not yet written. It may be used again afterwards. */
 void sherd_loader_fini(struct sherd_loader *l);
 
 #endif

@@ -32,15 +32,15 @@ static int begin_keys(struct pass *p)
     }
     if (rc < 0 || !p->loader) return rc;
     if (r->begins == 1) return sherd_targets_prepare(p->targets, r->namespaces, r->ns_count);
-    rc = sherd_loader_flush(p->loader);
-    return rc < 0 || !p->loader->has_written ? rc : sherd_targets_empty(p->targets);
+    sherd_loader_fini(p->loader);
+    return p->loader->has_written ? sherd_targets_empty(p->targets) : 0;
 }
 
 static int end_keys(struct pass *p)
 {
     if (!p->loader) return 0;
 
-    int rc = sherd_loader_flush(p->loader);
+    int rc = sherd_loader_finish(p->loader);
 
     return rc < 0 ? rc : sherd_targets_finish(p->targets, p->reader.namespaces, p->reader.ns_count);
 }
