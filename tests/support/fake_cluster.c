@@ -156,6 +156,7 @@ static size_t encode_map(const struct fake_turn *t, uint8_t *out, size_t capacit
                               .next_incarnation = 2,
                               .node_count = (uint16_t)c->n};
     sherd_map_begin(map, (uint8_t)c->k, (uint8_t)c->m, PARTITIONS);
+    map->namespaces.list[0].ordered = 0; /* these nodes list keys only by their hash */
     for (uint16_t i = 0; i < c->n; i++) {
         map->nodes[i] = (struct sherd_node){.id = i,
                                             .weight = 1,

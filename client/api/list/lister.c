@@ -197,10 +197,12 @@ static bool open_merge(struct sherd_lister *l)
     /* The loss may have been accepted since the map was made. */
     if (has_loss && !l->has_looked) {
         l->has_looked = true;
-        sherd_engine_refresh(l->engine);
         pause_for(l, NEWER_MAP_US);
     }
-    if (is_pausing(l)) return false;
+    if (is_pausing(l)) {
+        if (has_loss) sherd_engine_refresh(l->engine);
+        return false;
+    }
     l->has_met_loss |= has_loss;
     if (sherd_merge_open(l->engine, ns, &options, &l->merge) < 0) l->failure = SHERD_NO_MEMORY;
     return true;

@@ -85,6 +85,15 @@ static void expect_keys(struct sherd_client *client, const char *prefix, unsigne
     if (f.count != expected) test_fail("'%s': %u keys, not %u", prefix, f.count, expected);
 }
 
+/* The scans of an ordered namespace do not go by partition. */
+static void switch_order_off(const struct cluster *c)
+{
+    static const char *const words[] = {"ns", "set", "default", "--ordered", "off", NULL};
+    static struct process_result result;
+
+    if (cluster_run(c, words, &result) != 0) test_fail("%s", result.err);
+}
+
 int main(int argc, char **argv)
 {
     struct sherd_client *client, *writer;
@@ -94,6 +103,7 @@ int main(int argc, char **argv)
 
     test_begin(&test, "scan", argc, argv);
     cluster_up(&c, "1+2", NULL);
+    switch_order_off(&c);
     client = cluster_client(&c, CLIENT_MS * test_patience());
     writer = cluster_client(&c, 4 * CLIENT_MS * test_patience());
     write_keys(writer);

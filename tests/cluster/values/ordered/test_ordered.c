@@ -16,7 +16,7 @@ enum {
     KEY_BYTES = 5,
     KEYS = 4 + 16 + 64 + 256 + 1024,
     CHANGES = 120,
-    SPACES = 3,
+    SPACES = 4,
 };
 
 struct key {
@@ -168,7 +168,7 @@ static void compare(struct space *s)
     q.prefix.bytes[test_below(&test.random, 3)] = '\0';
     q.prefix.size = strlen(q.prefix.bytes);
     if (test_below(&test.random, 2)) q.last = keys[test_below(&test.random, KEYS)];
-    /* The writer's keys are in a namespace of their own, so all keys here are in the model. */
+
     const struct sherd_list_options options = {s->ns, text(q.prefix.bytes), text(q.last.bytes),
                                                text(q.delimiter)};
 
@@ -183,7 +183,15 @@ static void compare(struct space *s)
 
 /* ---- the other client ---- */
 
-/* Adds keys in their order, and keeps overwriting and deleting one under a common prefix. */
+static enum sherd_outcome write_pair(void *key, struct sherd_txn *t)
+{
+    bool is_set = sherd_txn_set(t, text("dir/a"), text("v"), 0) == 0 &&
+                  sherd_txn_set(t, text(key), text("v"), 0) == 0;
+
+    return is_set ? SHERD_OK : SHERD_NO_MEMORY;
+}
+
+/* Adds keys in their order, and keeps changing the first one under a common prefix. */
 static void *write_on(void *writer)
 {
     while (!is_over) {
@@ -191,9 +199,12 @@ static void *write_on(void *writer)
         char key[16];
 
         snprintf(key, sizeof(key), "k%06u", acknowledged);
-        if (sherd_set(writer, text(key), text("v"), &outcome) == 0 && outcome == SHERD_OK)
-            acknowledged++;
-        (void)sherd_set(writer, text("dir/a"), text("v"), &ignored);
+
+        int rc = acknowledged % 2 == 0
+                     ? sherd_set(writer, text(key), text("v"), &outcome)
+                     : sherd_txn_run(writer, CLIENT_MS, write_pair, key, &outcome);
+
+        if (rc == 0 && outcome == SHERD_OK) acknowledged++;
         (void)sherd_delete(writer, text("dir/a"), &ignored);
     }
     return NULL;
@@ -225,9 +236,9 @@ static void expect_acknowledged(uint32_t ns)
 
 /* ---- the course of the test ---- */
 
-static uint32_t create(const char *name, uint8_t k, uint8_t m)
+static uint32_t create(const char *name, uint8_t k, uint8_t m, enum sherd_ns_tier tier)
 {
-    struct sherd_ns ns = {.k = k, .m = m};
+    struct sherd_ns ns = {.k = k, .m = m, .tier = tier};
     enum sherd_outcome outcome = SHERD_OUTCOME_COUNT;
     uint32_t number = 0;
 
@@ -290,6 +301,13 @@ static void expect_reserved_hidden(void)
     sherd_list_end(l);
 }
 
+static bool is_healthy(void *cluster)
+{
+    static struct process_result result;
+
+    return cluster_run(cluster, (const char *const[]){"status", NULL}, &result) == 0;
+}
+
 int main(int argc, char **argv)
 {
     struct sherd_op anchor = {.kind = SHERD_OP_SET, .key = text("dir/b"), .value = text("v")};
@@ -302,8 +320,9 @@ int main(int argc, char **argv)
     cluster_up(&c, "3+2", (const char *const[]){"--store", "disk", NULL});
     client = cluster_client_by_conf(&c, NULL, CLIENT_MS * test_patience());
     spaces[1].ns = SHERD_NS_RESERVED;
-    spaces[2].ns = create("narrow", 1, 2);
-    anchor.ns = create("busy", 2, 2);
+    spaces[2].ns = create("narrow", 1, 2, SHERD_NS_DISK);
+    spaces[3].ns = create("memory", 2, 2, SHERD_NS_MEMORY); /* a restart makes learners */
+    anchor.ns = create("busy", 2, 2, SHERD_NS_DISK);
     run_until_done(client, &anchor, 1);
     writer = cluster_client_of(&c, "busy", CLIENT_MS * test_patience());
     TEST_CHECK(pthread_create(&thread, NULL, write_on, writer) == 0);
@@ -314,14 +333,14 @@ int main(int argc, char **argv)
     run_rounds("one node killed", anchor.ns);
     cluster_start(&c, 3); /* with values that have been deleted since */
     run_rounds("the node is back", anchor.ns);
-    cluster_wait_healthy(&c, CLUSTER_HEALTHY_MS * test_patience());
+    TEST_CHECK(test_wait(is_healthy, &c, (uint64_t)CLUSTER_HEALTHY_MS * test_patience()));
     cluster_stop(&c, 2);
     run_rounds("one node hangs", anchor.ns);
     cluster_continue(&c, 2);
     run_rounds("it goes on", anchor.ns);
     is_over = true;
     pthread_join(thread, NULL);
-    TEST_CHECK(acknowledged > 0);
+    TEST_CHECK(acknowledged > 1);
     sherd_close(writer);
     sherd_close(client);
     cluster_down(&c);
