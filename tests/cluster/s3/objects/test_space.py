@@ -15,8 +15,7 @@ CLAIM_SECONDS = 75
 
 
 def stored_mib():
-    command = [os.environ["SHERD"], "-c", os.environ["CLUSTER"] + "/sherd.conf", "du", "--json"]
-    report = json.loads(subprocess.check_output(command))
+    report = json.loads(subprocess.check_output([os.environ["SHERD"], "du", "--json"]))
     return sum(ns["stored_bytes"] for ns in report["namespaces"]) / MIB
 
 
