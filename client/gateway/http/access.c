@@ -8,15 +8,13 @@
 #include "client/gateway/http/request.h"
 #include "client/gateway/tokens/tokens.h"
 
-enum { RETRY_POLL_MS = 5, RETRY_WAIT_MS = 2000 };
-
 static const char lapsed[] = "the token has expired, or the user was revoked or rotated";
 
 /* The challenge never offers Basic. A browser would ask for the password, and then send it on
  * behalf of any page. */
 static bool ask_to_sign_in(struct http_request *r, const char *why)
 {
-    if (r->status != 0) return false;
+    if (r->web.status != 0) return false;
     http_fail(r, MHD_HTTP_UNAUTHORIZED, "UNAUTHORIZED", "%s", why);
     http_reply_header(
         r, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer realm=\"sherd\"%s",
@@ -32,45 +30,29 @@ static bool refuse(struct http_request *r, const char *why)
 
 /* Waiting for newer users or keys */
 
-static bool has_caught_up(struct http_request *r)
+static bool has_caught_up(struct web_request *web)
 {
+    struct http_request *r = (struct http_request *)web;
     struct gateway *gateway = r->server->gateway;
 
     return r->retry.users_ticket != 0 ? gateway_users_is_refreshed(gateway, r->retry.users_ticket)
                                       : !gateway_tokens_is_refreshing(gateway->tokens);
 }
 
-static int retry_due(struct gateway_task *task)
+static void retry(struct web_request *web)
 {
-    struct http_retries *retries = (struct http_retries *)task;
-    struct http_request *r, *next;
-    bool has_work = !LIST_EMPTY(&retries->requests);
+    struct http_request *r = (struct http_request *)web;
 
-    LIST_FOREACH_SAFE(r, &retries->requests, retry.link, next)
-    {
-        if (!has_caught_up(r) && gateway_now_ms() < r->retry.due_ms) continue;
-        LIST_REMOVE(r, retry.link);
-        http_request_resume(r);
-        gateway_loop_wake(r->server->thread->loop);
-        r->retry.again(r);
-    }
-    return has_work ? RETRY_POLL_MS : -1;
+    r->retry.again(r);
 }
 
 static bool wait_or_refuse(struct http_request *r, bool is_for_users, const char *why)
 {
-    struct http_server *server = r->server;
-
-    if (r->retry.due_ms != 0) return refuse(r, why);
-    if (is_for_users) r->retry.users_ticket = gateway_users_refresh(server->gateway);
-    if (!is_for_users && has_caught_up(r)) return refuse(r, why);
-    if (!server->retries.task.turn) {
-        server->retries.task = (struct gateway_task){.turn = retry_due, .is_last = true};
-        gateway_loop_add_task(server->thread->loop, &server->retries.task);
-    }
-    r->retry.due_ms = gateway_now_ms() + RETRY_WAIT_MS;
-    LIST_INSERT_HEAD(&server->retries.requests, r, retry.link);
-    http_request_wait(r);
+    if (r->retry.has_waited) return refuse(r, why);
+    if (is_for_users) r->retry.users_ticket = gateway_users_refresh(r->server->gateway);
+    if (!is_for_users && has_caught_up(&r->web)) return refuse(r, why);
+    r->retry.has_waited = true;
+    web_request_poll(&r->web, has_caught_up, retry);
     return false;
 }
 

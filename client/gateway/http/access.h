@@ -6,8 +6,6 @@
 #ifndef SHERD_CLIENT_GATEWAY_HTTP_ACCESS_H
 #define SHERD_CLIENT_GATEWAY_HTTP_ACCESS_H
 
-#include <bsd/sys/queue.h>
-
 #include "client/gateway/core/buffer.h"
 #include "client/gateway/core/users.h"
 
@@ -23,8 +21,7 @@ struct http_pass {
 struct http_retry {
     void (*again)(struct http_request *r);
     uint64_t users_ticket; /* 0: it waits for the keys of tokens instead */
-    uint64_t due_ms;       /* 0: it has not waited */
-    LIST_ENTRY(http_request) link;
+    bool has_waited;
 };
 
 /* Any thread may call this one. A lapse is counted as a refusal. */

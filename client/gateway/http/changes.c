@@ -198,9 +198,9 @@ static void on_news(struct http_helper *h, bool has_ended)
     s->has_ended = has_ended;
     if (!r) {
         free_if_unused(s);
-    } else if (r->status != 0) {
+    } else if (r->web.status != 0) {
         /* A stream has no end to wait for, so a reader that lags must not delay the shutdown. */
-        if (has_ended && r->server->is_draining && !r->is_waiting)
+        if (has_ended && r->server->daemon.is_draining && !r->web.is_waiting)
             shutdown(http_request_socket(r), SHUT_RDWR);
         http_request_resume(r);
     } else if (atomic_load(&s->has_begun)) {

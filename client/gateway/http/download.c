@@ -37,7 +37,7 @@ static ssize_t read_body(void *context, uint64_t position, char *out, size_t cap
     struct download *d = r->state;
     size_t size = MIN(MIN(capacity, d->length - position), d->part.size - d->part_sent);
 
-    if (r->is_waiting) return 0;
+    if (r->web.is_waiting) return 0;
     if (d->has_failed || !d->large || !http_pass_is_valid(r->server->gateway, &r->pass))
         return MHD_CONTENT_READER_END_WITH_ERROR;
     if (size == 0) {
@@ -88,7 +88,7 @@ static void on_part(void *context, enum sherd_outcome outcome)
     struct download *d = r->state;
 
     d->has_failed = outcome != SHERD_OK || d->part.size == 0;
-    if (r->status != 0)
+    if (r->web.status != 0)
         http_request_resume(r);
     else if (outcome != SHERD_OK)
         http_fail_outcome(r, outcome);

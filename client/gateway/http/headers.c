@@ -75,8 +75,8 @@ bool http_headers_get_attributes(struct http_request *r, struct gateway_buffer *
 {
     struct collector c = {.request = r, .out = out};
 
-    MHD_get_connection_values(r->connection, MHD_HEADER_KIND, collect, &c);
-    return r->status == 0;
+    MHD_get_connection_values(r->web.connection, MHD_HEADER_KIND, collect, &c);
+    return r->web.status == 0;
 }
 
 void http_headers_put_attributes(struct http_request *r, struct sherd_bytes attributes)
@@ -138,7 +138,7 @@ static struct tag_search find_tag(const struct http_request *r, const char *head
         sherd_version_format(*version, tag);
         s.tag = tag;
     }
-    MHD_get_connection_values(r->connection, MHD_HEADER_KIND, search, &s);
+    MHD_get_connection_values(r->web.connection, MHD_HEADER_KIND, search, &s);
     s.tag = NULL;
     return s;
 }

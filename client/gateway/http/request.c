@@ -3,20 +3,16 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { SHORT_REPLY_BYTES = 1024 }; /* such a reply is sent even beyond the limit for memory */
 
-int http_request_socket(const struct http_request *r)
-{
-    return MHD_get_connection_info(r->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
-}
+int http_request_socket(const struct http_request *r) { return web_request_socket(&r->web); }
 
 const char *http_request_header(const struct http_request *r, const char *name)
 {
-    return MHD_lookup_connection_value(r->connection, MHD_HEADER_KIND, name);
+    return web_request_header(&r->web, name);
 }
 
 bool http_request_parameter(struct http_request *r, const char *name, struct gateway_buffer *out)
@@ -40,20 +36,12 @@ bool http_request_number(struct http_request *r, const char *name, uint64_t min,
                      "'%s' must be a whole number from %" PRIu64 " to %" PRIu64, name, min, max);
 }
 
-static void count_bytes(struct http_request *r, int64_t change)
-{
-    r->held_bytes += (size_t)change;
-    gateway_count(&r->server->gateway->counters.buffered_bytes, change);
-}
-
 bool http_request_hold(struct http_request *r, size_t bytes)
 {
-    if (r->server->gateway->counters.buffered_bytes + bytes > GATEWAY_BUFFERED_BYTES_MAX)
-        return http_fail(r, MHD_HTTP_SERVICE_UNAVAILABLE, "BUSY",
-                         "the limit for requests and replies in memory is %d MiB",
-                         GATEWAY_BUFFERED_BYTES_MAX >> 20);
-    count_bytes(r, (int64_t)bytes);
-    return true;
+    return web_request_hold(&r->web, bytes) ||
+           http_fail(r, MHD_HTTP_SERVICE_UNAVAILABLE, "BUSY",
+                     "the limit for requests and replies in memory is %d MiB",
+                     GATEWAY_BUFFERED_BYTES_MAX >> 20);
 }
 
 bool http_request_collect(struct http_request *r, struct sherd_bytes part)
@@ -65,7 +53,7 @@ bool http_request_collect(struct http_request *r, struct sherd_bytes part)
 
 void http_request_drop_body(struct http_request *r)
 {
-    count_bytes(r, -(int64_t)r->body.size);
+    web_request_count_bytes(&r->web, -(int64_t)r->body.size);
     gateway_buffer_fini(&r->body);
 }
 
@@ -78,19 +66,9 @@ bool http_request_begin_transfer(struct http_request *r)
                      "the limit for transfers of large values is %d at once", HTTP_TRANSFERS_MAX);
 }
 
-void http_request_wait(struct http_request *r)
-{
-    if (!r->is_waiting) MHD_suspend_connection(r->connection);
-    r->is_waiting = true;
-}
+void http_request_wait(struct http_request *r) { web_request_wait(&r->web); }
 
-void http_request_resume(struct http_request *r)
-{
-    if (!r->is_waiting) return;
-    MHD_resume_connection(r->connection);
-    r->is_waiting = false;
-    r->server->must_run = true;
-}
+void http_request_resume(struct http_request *r) { web_request_resume(&r->web); }
 
 void http_request_await(struct http_request *r, int rc)
 {
@@ -128,27 +106,10 @@ void http_request_count(struct http_request *r, enum sherd_outcome outcome, bool
 void http_request_fini(struct http_request *r)
 {
     if (r->state && r->handler->fini) r->handler->fini(r);
-    if (r->response) MHD_destroy_response(r->response);
     if (r->is_transfer) atomic_fetch_sub(&r->server->shared->transfers, 1);
-    count_bytes(r, -(int64_t)r->held_bytes);
     gateway_buffer_fini(&r->key);
     gateway_buffer_fini(&r->body);
     free(r->state);
-}
-
-static enum sherd_outcome outcome_of(const struct http_request *r)
-{
-    if (r->failure != SHERD_OK || r->status < MHD_HTTP_BAD_REQUEST) return r->failure;
-    switch (r->status) {
-    case MHD_HTTP_UNAUTHORIZED:
-    case MHD_HTTP_FORBIDDEN: return SHERD_DENIED;
-    case MHD_HTTP_NOT_FOUND: return SHERD_NOT_FOUND;
-    case MHD_HTTP_CONFLICT:
-    case MHD_HTTP_PRECONDITION_FAILED: return SHERD_CONFLICT;
-    case MHD_HTTP_CONTENT_TOO_LARGE: return SHERD_TOO_BIG;
-    case MHD_HTTP_SERVICE_UNAVAILABLE: return SHERD_NO_MEMORY; /* a limit of the gateway */
-    default: return SHERD_BAD_ARGUMENT;
-    }
 }
 
 /* A name from the path becomes a label only if the cluster has such a namespace. */
@@ -157,24 +118,20 @@ static void count_request(const struct http_request *r)
     struct gateway_labels labels = {"http", r->kind ? r->kind : GATEWAY_KIND_UNKNOWN,
                                     r->known_ns ? r->known_ns : ""};
 
-    gateway_loop_count(r->server->thread->loop, labels, outcome_of(r), r->began_us);
+    gateway_loop_count(r->server->thread->loop, labels,
+                       r->failure != SHERD_OK ? r->failure : web_outcome_of(r->web.status),
+                       r->web.began_us);
 }
 
 void http_reply(struct http_request *r, unsigned status, struct MHD_Response *response)
 {
-    if (r->status != 0) {
-        if (response) MHD_destroy_response(response);
-        return;
-    }
-    r->status = status;
-    r->response = response;
+    if (!web_reply(&r->web, status, response)) return;
     count_request(r);
     /* Anybody can store a web page as a value. It must not run with the gateway's origin. */
     http_reply_header(r, "X-Content-Type-Options", "nosniff");
     http_reply_header(r, "Content-Security-Policy", "sandbox; default-src 'none'");
     http_reply_header(r, "Cross-Origin-Resource-Policy", "same-origin");
     http_reply_header(r, MHD_HTTP_HEADER_CACHE_CONTROL, "no-cache");
-    http_request_resume(r);
 }
 
 void http_reply_empty(struct http_request *r, unsigned status)
@@ -204,7 +161,7 @@ static void reply_text(struct http_request *r, unsigned status, struct gateway_b
 {
     struct MHD_Response *response = NULL;
 
-    if (r->status == 0 && text.size != 0)
+    if (r->web.status == 0 && text.size != 0)
         response = MHD_create_response_from_buffer(text.size, text.data, MHD_RESPMEM_MUST_FREE);
     http_reply(r, status, response);
     if (response)
@@ -218,7 +175,7 @@ void http_reply_json(struct http_request *r, unsigned status, json_t *json)
     struct gateway_buffer text = dump(json);
 
     if (r->has_written || text.size <= SHORT_REPLY_BYTES) {
-        count_bytes(r, (int64_t)text.size);
+        web_request_count_bytes(&r->web, (int64_t)text.size);
     } else if (!http_request_hold(r, text.size)) {
         gateway_buffer_fini(&text);
         return;
@@ -228,13 +185,11 @@ void http_reply_json(struct http_request *r, unsigned status, json_t *json)
 
 void http_reply_header(struct http_request *r, const char *name, const char *format, ...)
 {
-    char value[SHERD_ATTRIBUTES_MAX + 1];
     va_list arguments;
 
     va_start(arguments, format);
-    (void)vsnprintf(value, sizeof(value), format, arguments);
+    web_reply_vheader(&r->web, name, format, arguments);
     va_end(arguments);
-    if (r->response) MHD_add_response_header(r->response, name, value);
 }
 
 bool http_fail(struct http_request *r, unsigned status, const char *code, const char *format, ...)

@@ -6,14 +6,10 @@
 #ifndef SHERD_CLIENT_GATEWAY_HTTP_REQUEST_H
 #define SHERD_CLIENT_GATEWAY_HTTP_REQUEST_H
 
-#include <microhttpd.h>
-
 #include "client/gateway/http/access.h"
 #include "client/gateway/http/json.h"
 #include "client/gateway/http/server.h"
 #include "client/gateway/web/syntax.h"
-
-#define HTTP_LENGTH_UNKNOWN UINT64_MAX
 
 enum { HTTP_TRANSFERS_MAX = 16 }; /* of large values, in the whole process */
 
@@ -31,12 +27,11 @@ struct http_handler {
 };
 
 struct http_request {
+    struct web_request web;
     struct http_server *server;
-    struct MHD_Connection *connection;
     const struct http_handler *handler;
     void *state; /* the handler's, zeroed at first */
 
-    const char *method, *target;
     struct http_pass pass;
     struct http_retry retry;
     bool is_head;
@@ -44,20 +39,15 @@ struct http_request {
     char ns_name[SHERD_NS_NAME_SIZE]; /* empty if the path has none */
     uint32_t ns;
     struct gateway_buffer key, body;
-    uint64_t length, received; /* of the body, as announced and so far */
-    json_t *json;              /* during `run`, if the handler takes it */
+    json_t *json; /* during `run`, if the handler takes it */
 
     /* For the metrics. */
-    const char *kind;     /* NULL until its route is known */
-    const char *known_ns; /* NULL until the namespace in its path is known to exist */
-    uint64_t began_us;
+    const char *kind;           /* NULL until its route is known */
+    const char *known_ns;       /* NULL until the namespace in its path is known to exist */
     enum sherd_outcome failure; /* SHERD_OK: the status tells the outcome */
 
-    unsigned status; /* 0 until there is a reply */
-    struct MHD_Response *response;
     bool has_written; /* so its reply must not be refused for its size */
-    bool is_waiting, is_transfer;
-    size_t held_bytes;
+    bool is_transfer;
 };
 
 int http_request_socket(const struct http_request *r);

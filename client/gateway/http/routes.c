@@ -69,7 +69,7 @@ static const struct route {
 static bool is_on_unix_socket(const struct http_request *r)
 {
     const union MHD_ConnectionInfo *info =
-        MHD_get_connection_info(r->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+        MHD_get_connection_info(r->web.connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
 
     return info && info->client_addr && info->client_addr->sa_family == AF_UNIX;
 }
@@ -103,29 +103,9 @@ static bool check_origin(struct http_request *r)
                      "web pages of another origin may not use the gateway");
 }
 
-static enum MHD_Result count_framing(void *count, enum MHD_ValueKind kind, const char *name,
-                                     const char *value)
-{
-    (void)kind, (void)value;
-    *(unsigned *)count += strcasecmp(name, MHD_HTTP_HEADER_CONTENT_LENGTH) == 0 ||
-                          strcasecmp(name, MHD_HTTP_HEADER_TRANSFER_ENCODING) == 0;
-    return MHD_YES;
-}
-
-/* With two headers that tell where the body ends, a value might be stored cut short. */
 static bool read_length(struct http_request *r)
 {
-    const char *length = http_request_header(r, MHD_HTTP_HEADER_CONTENT_LENGTH);
-    const char *coding = http_request_header(r, MHD_HTTP_HEADER_TRANSFER_ENCODING);
-    unsigned count = 0;
-
-    MHD_get_connection_values(r->connection, MHD_HEADER_KIND, count_framing, &count);
-    if (count == 0) return true;
-    if (count == 1 && length && http_parse_number(http_text(length), &r->length) &&
-        r->length != HTTP_LENGTH_UNKNOWN)
-        return true;
-    r->length = HTTP_LENGTH_UNKNOWN;
-    if (count == 1 && coding && strcasecmp(coding, "chunked") == 0) return true;
+    if (web_request_read_length(&r->web)) return true;
     return http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
                      "a body needs either one valid Content-Length or Transfer-Encoding: chunked");
 }
@@ -204,16 +184,13 @@ static void find_namespace(struct http_request *r)
         r, sherd_ns_find_submit(r->server->client, r->ns_name, &r->ns, on_namespace, r));
 }
 
-static void route_again(struct http_request *r) { http_route(r, r->method, r->target); }
-
-void http_route(struct http_request *r, const char *method, const char *target)
+void http_route(struct http_request *r)
 {
+    const char *method = r->web.method;
     struct sherd_bytes ns = {0}, key = {0};
 
-    r->method = method;
-    r->target = target;
     r->is_head = strcmp(method, "HEAD") == 0;
-    r->query = http_text(target);
+    r->query = http_text(r->web.target);
 
     struct sherd_bytes path = http_split(&r->query, '?');
     if (!read_length(r) || !check_origin(r)) return;
@@ -222,7 +199,7 @@ void http_route(struct http_request *r, const char *method, const char *target)
     if (!route) return;
     r->kind = route->kind;
     if (!ns.data) r->known_ns = r->server->gateway->ns;
-    if (route->scope != SCOPE_PUBLIC && !http_sign_in(r, route_again)) return;
+    if (route->scope != SCOPE_PUBLIC && !http_sign_in(r, http_route)) return;
     if ((key.data && !read_key(r, key)) || (ns.data && !read_namespace(r, ns))) return;
     if (!check_access(r, route)) return;
     r->handler = route->handler;

@@ -19,6 +19,6 @@ extern const struct http_handler http_transaction_start, http_transaction_commit
 /* Fills in the request from its head, or replies with an error. It may wait for the sign-in, and
  * for the number of the namespace. `target` is not decoded. Both strings must last as long as the
  * request. */
-void http_route(struct http_request *r, const char *method, const char *target);
+void http_route(struct http_request *r);
 
 #endif

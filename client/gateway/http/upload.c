@@ -90,7 +90,7 @@ static void begin_put(struct http_request *r)
     u->size_max = rules.value_max != 0 ? rules.value_max : SHERD_LARGE_MAX;
     if (!http_request_number(r, "ttl", 0, HTTP_TTL_MAX, &ttl) ||
         !http_headers_get_attributes(r, &u->attributes) ||
-        (r->length != HTTP_LENGTH_UNKNOWN && !check_size(r, r->length)))
+        (r->web.length != WEB_LENGTH_UNKNOWN && !check_size(r, r->web.length)))
         return;
     u->write.ttl_ms = ttl * 1000;
     u->write.attributes = http_view(&u->attributes);
@@ -153,14 +153,14 @@ static void send_part(struct http_request *r)
 
     int rc = u->large ? 0 : sherd_put_open(r->server->client, &u->write, 0, &u->large);
 
-    if (rc == 0 && r->length != HTTP_LENGTH_UNKNOWN) sherd_put_expect(u->large, r->length);
+    if (rc == 0 && r->web.length != WEB_LENGTH_UNKNOWN) sherd_put_expect(u->large, r->web.length);
     if (rc == 0) rc = sherd_put_submit(u->large, http_view(&r->body), on_part_taken, r);
     http_request_await(r, rc);
 }
 
 static bool receive(struct http_request *r, struct sherd_bytes part)
 {
-    if (!check_size(r, r->received + part.size)) return false;
+    if (!check_size(r, r->web.received + part.size)) return false;
     if (!r->is_transfer || r->body.size == 0 || r->body.size + part.size <= PART_BYTES)
         return http_request_collect(r, part);
     send_part(r);
