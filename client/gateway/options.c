@@ -10,8 +10,9 @@
 #include "client/gateway/http/http.h"
 #include "client/gateway/memcached/memcached.h"
 #include "client/gateway/redis/redis.h"
+#include "client/gateway/s3/s3.h"
 
-enum { CONNECTIONS_MAX = 1 << 20, ERROR_SIZE = 512 };
+enum { CONNECTIONS_MAX = 1 << 20, ERROR_SIZE = 512, UPLOAD_IDLE_MS = 7 * 24 * 3600 * 1000 };
 
 /* clang-format off */
 static const struct sherd_option table[] = {
@@ -19,10 +20,13 @@ static const struct sherd_option table[] = {
     {"conf", "FILE", .help = "a configuration file of the cluster"},
     {"seeds", "LIST", .help = "some of its servers: tcp://HOST:PORT,tcp://HOST:PORT,..."},
     {"credential", "FILE", .help = "the gateway's own credential; its clients must then sign in"},
-    {"ns", "NAME", .help = "the namespace for Redis, memcached and /cache (default: default)"},
+    {"ns", "NAME", .help = "for Redis, memcached, /cache and new buckets (default: default)"},
     {"redis", "ADDR", .help = "listen for Redis clients", .repeats = true},
     {"memcached", "ADDR", .help = "listen for memcached clients", .repeats = true},
     {"http", "ADDR", .help = "listen for HTTP clients", .repeats = true},
+    {"s3", "ADDR", .help = "listen for S3 clients", .repeats = true},
+    {"s3-domain", "NAME", .help = "the host BUCKET.NAME names a bucket, as BUCKET.localhost does"},
+    {"s3-upload-idle", "TIME", .help = "abort multipart uploads that pause so long (default: 7d)"},
     {"threads", "N", .help = "threads that serve clients (default: 1)"},
     {"max-connections", "N", .help = "connections of all protocols together (default: 16384)"},
     {"auth", .help = "clients must sign in, although the cluster has no keys"},
@@ -37,7 +41,7 @@ static const struct sherd_option table[] = {
 static const struct sherd_daemon gateway_daemon = {
     .name = "sherd-gateway",
     .version = SHERD_VERSION_TEXT,
-    .summary = "Serves a sherd cluster to Redis, memcached and HTTP clients.",
+    .summary = "Serves a sherd cluster to Redis, memcached, HTTP and S3 clients.",
     .usage = "(--dir DIR | --conf FILE | --seeds LIST | --credential FILE) [OPTION...]",
     .notes =
         "ADDR is HOST:PORT, such as 127.0.0.1:6379, or the path of a Unix socket. An address\n"
@@ -64,7 +68,7 @@ static unsigned number_of(const struct gateway_options *o, const char *name, uns
 static void add_addresses(struct gateway_options *o)
 {
     static const struct gateway_protocol *const protocols[] = {&redis_protocol, &memcached_protocol,
-                                                               &http_protocol, NULL};
+                                                               &http_protocol, &s3_protocol, NULL};
 
     for (size_t i = 0; i < o->arguments.count; i++) {
         const struct gateway_protocol *const *protocol = protocols;
@@ -75,9 +79,27 @@ static void add_addresses(struct gateway_options *o)
         if (o->address_count == GATEWAY_ADDRESSES_MAX)
             sherd_daemon_fail(SHERD_EXIT_USAGE, "at most %d addresses can be given",
                               GATEWAY_ADDRESSES_MAX);
+        o->needs_access_keys |= *protocol == &s3_protocol;
         o->addresses[o->address_count].protocol = *protocol;
         o->addresses[o->address_count++].text = o->arguments.all[i].value;
     }
+}
+
+static void set_s3(struct gateway_options *o)
+{
+    const struct sherd_argument *domain = sherd_arguments_find(&o->arguments, "s3-domain");
+    const struct sherd_argument *idle = sherd_arguments_find(&o->arguments, "s3-upload-idle");
+    uint64_t *idle_ms = &o->gateway.s3_upload_idle_ms;
+
+    if (domain && (strpbrk(domain->value, ":/* ") || *domain->value == '.'))
+        sherd_daemon_fail(SHERD_EXIT_USAGE,
+                          "%s must be a host name such as s3.example.com, not '%s'", domain->origin,
+                          domain->value);
+    if (domain && *domain->value != '\0') o->gateway.s3_domain = domain->value;
+    *idle_ms = UPLOAD_IDLE_MS;
+    if (idle && (sherd_parse_duration(idle->value, 0, idle_ms) < 0 || *idle_ms == 0))
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "%s must be a time such as 12h or 7d, not '%s'",
+                          idle->origin, idle->value);
 }
 
 /* Returns the one of --dir, --conf and --seeds that counts, or NULL. Any of them on the command
@@ -163,6 +185,7 @@ void gateway_options_parse(struct gateway_options *o, int argc, char **argv)
     }
     set_cluster(o);
     add_addresses(o);
+    set_s3(o);
     cluster->ns = sherd_arguments_value(given, "ns");
     o->gateway.ns = cluster->ns ? cluster->ns : "default";
     o->gateway.threads = number_of(o, "threads", 1, GATEWAY_THREADS_MAX);
@@ -184,5 +207,5 @@ void gateway_options_parse(struct gateway_options *o, int argc, char **argv)
             "name the cluster with --dir, --conf, --seeds or --credential; see --help");
     if (o->address_count == 0)
         sherd_daemon_fail(SHERD_EXIT_USAGE,
-                          "give an address with --redis, --memcached or --http; see --help");
+                          "give an address with --redis, --memcached, --http or --s3; see --help");
 }

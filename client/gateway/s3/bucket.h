@@ -6,6 +6,8 @@
 
 #include <sherd/sherd.h>
 
+#include "client/gateway/core/buffer.h"
+
 enum { S3_BUCKET_NAME_SIZE = 64, S3_KEY_MAX = 1024 };
 
 struct s3_bucket {
@@ -18,5 +20,10 @@ struct s3_bucket {
 };
 
 bool s3_bucket_is_name(struct sherd_bytes name);
+
+/* The record has neither the bucket's name nor `ns`. It names the namespace, whose number is
+ * another in a cluster that was restored from a backup. */
+void s3_bucket_encode(const struct s3_bucket *bucket, struct gateway_buffer *out);
+bool s3_bucket_decode(struct sherd_bytes value, struct s3_bucket *out);
 
 #endif

@@ -7,6 +7,8 @@
 
 /* Writing. A lack of memory is remembered in the buffer. */
 
+#define S3_XML_DECLARATION "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
+
 /* Writes the declaration and opens the root, in S3's name space. s3_xml_close() ends it. */
 void s3_xml_begin(struct gateway_buffer *out, const char *root);
 void s3_xml_open(struct gateway_buffer *out, const char *name);
