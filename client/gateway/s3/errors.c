@@ -1,13 +1,18 @@
 #include "client/gateway/s3/errors.h"
 
-static const struct {
+struct error {
     const char *code, *message;
     unsigned status;
-} errors[] = {[S3_OK] = {"OK", "", 200},
+};
+
+/* clang-format off */
+static const struct error errors[] = {
+    [S3_OK] = {"OK", "", 200},
 #define X(name, code, status, message) [S3_##name] = {code, message, status},
-              S3_ERROR_MAP(X)
+    S3_ERROR_MAP(X)
 #undef X
 };
+/* clang-format on */
 
 const char *s3_error_code(enum s3_error error) { return errors[error].code; }
 
