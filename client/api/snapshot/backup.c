@@ -12,6 +12,7 @@
 #include "client/api/scanner.h"
 #include "client/api/snapshot/dumper.h"
 #include "client/base/clock.h"
+#include "coord/base/assert.h"
 
 enum {
     BEGINNINGS_MAX = 6,
@@ -184,6 +185,7 @@ static int copy_written(struct backup *b)
     while (rc == 0 && sherd_bytes_left(&in) > 0) {
         struct sherd_written written = sherd_written_take(&in);
 
+        SHERD_ASSERT(written.key.data != NULL);
         rc = sherd_dumper_add(&b->dumper,
                               sherd_ns_of_key(sherd_key_namespace(written.key) + 1U, written.key),
                               sherd_key_of_caller(written.key), written.size);

@@ -206,7 +206,7 @@ int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcom
         if (*outcome == SHERD_OK) *outcome = SHERD_NO_CLUSTER; /* the namespace is still sought */
         return 0;
     }
-    if (rc < 0) return rc;
+    if (rc != 0) return rc;
     if (t->keys.states[item->index].writes) return read_own(item, outcome, value);
     sherd_txn_deadline_follow_map(&t->deadline, t->client);
     op.ns = item->ns;
