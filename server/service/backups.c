@@ -45,7 +45,7 @@ static bool covers(const struct sherd_backup_log *log, struct sherd_bytes key)
     struct sherd_bytes within = sherd_key_within(key);
 
     return isset(log->namespaces, sherd_key_namespace(key)) && within.size > 0 &&
-           *(const uint8_t *)within.data != SHERD_OWN_KEY;
+           (*(const uint8_t *)within.data != SHERD_OWN_KEY || sherd_key_is_reserved(key));
 }
 
 bool sherd_backups_hold_back(const struct sherd_backups *b, const struct sherd_request *r,

@@ -94,10 +94,11 @@ struct filter {
     const struct sherd_rights *rights;
 };
 
-/* With an empty one, what is sherd's own and what is in other namespaces is not meant. */
+/* With an empty one, what is sherd's own and what is in other namespaces is not meant. No watch
+ * sees a reserved key. */
 static bool is_wanted(struct sherd_bytes key, const struct filter *filter)
 {
-    if (!sherd_rights_may_see(filter->rights, key)) return false;
+    if (!sherd_rights_may_see(filter->rights, key) || sherd_key_is_reserved(key)) return false;
     if (filter->prefix.size == 0) return *(const uint8_t *)key.data != SHERD_OWN_KEY;
     return sherd_bytes_has_prefix(key, filter->prefix);
 }
