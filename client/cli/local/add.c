@@ -11,6 +11,7 @@
 #include "client/cli/local/keys.h"
 #include "client/cli/local/layout.h"
 #include "client/cli/local/local.h"
+#include "client/cli/local/s3_settings.h"
 #include "client/cli/local/servers.h"
 
 enum {
@@ -46,10 +47,11 @@ static int choose_ports(struct addition *a)
     unsigned ports = cli_layout_metrics_port(place, a->model) != 0 ? 2 : 1;
     unsigned first =
         cli_layout_next_port(place, &a->servers.conf) + CLI_MEMBERS_MAX * CLI_MEMBER_PORTS;
+    unsigned s3_port = cli_s3_settings_port(place->dir);
 
     for (unsigned port = first, last; (last = port + ports - 1) <= UINT16_MAX; port += ports) {
-        if (is_in_map(a->session.client, port) || !cli_layout_is_port_free(port) ||
-            !cli_layout_is_port_free(last))
+        if (port == s3_port || last == s3_port || is_in_map(a->session.client, port) ||
+            !cli_layout_is_port_free(port) || !cli_layout_is_port_free(last))
             continue;
         (void)snprintf(a->node.endpoint, sizeof(a->node.endpoint), "tcp://127.0.0.1:%u", port);
         a->node.metrics_port = ports == 2 ? last : 0;

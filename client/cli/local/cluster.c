@@ -12,6 +12,7 @@
 #include "client/cli/local/layout.h"
 #include "client/cli/local/local.h"
 #include "client/cli/local/members.h"
+#include "client/cli/local/s3_settings.h"
 #include "client/cli/local/servers.h"
 
 enum { KILL_MS = 5000 };
@@ -198,6 +199,7 @@ static int print_addresses(const struct cli *cli, const struct cli_place *place)
     json_decref(members);
     print_metrics(cli, place);
     cli_gateway_print_usage(gateway);
+    if (gateway != NULL) cli_s3_settings_print(place->dir);
     if (gateway != NULL && cli_keys_exist(place->dir))
         puts("sign in as admin with the password in admin.key; for HTTP, 'sherd user token admin' "
              "prints a token");
@@ -516,7 +518,8 @@ const struct cli_command cli_cluster_up = {
         "The keeper listens on the port after the last node's. When its server dies, another\n"
         "takes over. Its state is in a folder that all servers share, or with --etcd in three\n"
         "etcd members, on the six ports after all others. --gateway serves Redis, memcached and\n"
-        "HTTP clients on the three ports after the keeper's. With --secure, all is encrypted,\n"
+        "HTTP clients on the three ports after the keeper's, and S3 clients on the first free\n"
+        "port after etcd's; their settings are kept in s3.env. With --secure, all is encrypted,\n"
         "and commands that name the cluster act as its administrator, unless they have a\n"
         "--credential. --metrics gives each server, and then the gateway, a port for Prometheus,\n"
         "after the gateway's three.\n\n"

@@ -5,6 +5,7 @@
 #include "client/cli/local/keys.h"
 #include "client/cli/local/layout.h"
 #include "client/cli/local/local.h"
+#include "client/cli/local/s3_settings.h"
 
 enum { DRAIN_MS = 15000, KILL_MS = 5000, ADDRESS_SIZE = 32 };
 
@@ -13,6 +14,8 @@ enum protocol { REDIS, MEMCACHED, HTTP }; /* in the order of their ports */
 struct addresses {
     unsigned first_port;
     char of[CLI_GATEWAY_PORTS][ADDRESS_SIZE];
+    unsigned s3_port; /* 0: it has not been chosen yet */
+    char s3[ADDRESS_SIZE];
 };
 
 static int find_addresses(const struct cli *cli, const struct cli_place *place,
@@ -26,6 +29,8 @@ static int find_addresses(const struct cli *cli, const struct cli_place *place,
     sherd_conf_fini(&conf);
     for (unsigned i = 0; i < CLI_GATEWAY_PORTS; i++)
         snprintf(out->of[i], ADDRESS_SIZE, "127.0.0.1:%u", out->first_port + i);
+    out->s3_port = cli_s3_settings_port(place->dir);
+    snprintf(out->s3, ADDRESS_SIZE, "127.0.0.1:%u", out->s3_port);
     return 0;
 }
 
@@ -34,11 +39,13 @@ static int spawn(const struct cli *cli, const struct cli_place *place, struct ad
     struct cli_place copy = *place; /* the words of a command line are not const */
     char name[] = "sherd-gateway", dir[] = "--dir", conf[] = "--conf";
     char redis[] = "--redis", memcached[] = "--memcached", http[] = "--http";
-    char metrics[] = "--metrics-port", port[ADDRESS_SIZE];
+    char s3[] = "--s3", metrics[] = "--metrics-port", port[ADDRESS_SIZE];
     unsigned metrics_port = cli_layout_metrics_port(place, CLI_GATEWAY_PROCESS);
     char *argv[] = {name,
                     dir,
                     copy.dir,
+                    s3,
+                    at->s3,
                     redis,
                     at->of[REDIS],
                     memcached,
@@ -76,9 +83,12 @@ int cli_gateway_start(const struct cli *cli, const struct cli_place *place,
                       const volatile sig_atomic_t *is_interrupted)
 {
     struct addresses at;
-    int code = find_addresses(cli, place, &at);
 
-    if (code != 0 || cli_probe_pid(place->dir, CLI_GATEWAY_PROCESS) != 0) return code;
+    if (cli_probe_pid(place->dir, CLI_GATEWAY_PROCESS) != 0) return 0;
+
+    int code = cli_s3_settings_make(cli, place);
+    if (code == 0) code = find_addresses(cli, place, &at);
+    if (code == 0) code = cli_layout_check_port(cli, at.s3_port, "the gateway needs it for S3");
     for (unsigned i = 0; i < CLI_GATEWAY_PORTS && code == 0; i++)
         code = cli_layout_check_port(cli, at.first_port + i, "the gateway needs it");
     if (code == 0) code = spawn_and_wait(cli, place, &at, is_interrupted);
@@ -108,9 +118,10 @@ json_t *cli_gateway_describe(const struct cli *cli, const struct cli_place *plac
 
     cli_place_file(place->dir, CLI_GATEWAY_PROCESS, "pid", path);
     if (access(path, F_OK) != 0 || find_addresses(cli, place, &at) != 0) return NULL;
-    return json_pack("{s:o, s:s, s:s, s:s, s:s}", "pid", pid == 0 ? json_null() : json_integer(pid),
-                     "state", cli_local_state_of(pid), "redis", at.of[REDIS], "memcached",
-                     at.of[MEMCACHED], "http", at.of[HTTP]);
+    return json_pack("{s:o, s:s, s:s, s:s, s:s, s:s*}", "pid",
+                     pid == 0 ? json_null() : json_integer(pid), "state", cli_local_state_of(pid),
+                     "redis", at.of[REDIS], "memcached", at.of[MEMCACHED], "http", at.of[HTTP],
+                     "s3", at.s3_port != 0 ? at.s3 : NULL);
 }
 
 static const char *text_of(const json_t *gateway, const char *name)
@@ -138,5 +149,7 @@ void cli_gateway_print_line(const json_t *gateway)
     if (json_is_integer(pid))
         printf(" pid %d  redis %s  memcached %s  http %s", (int)json_integer_value(pid),
                text_of(gateway, "redis"), text_of(gateway, "memcached"), text_of(gateway, "http"));
+    if (json_is_integer(pid) && text_of(gateway, "s3") != NULL)
+        printf("  s3 %s", text_of(gateway, "s3"));
     putchar('\n');
 }

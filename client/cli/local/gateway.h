@@ -1,7 +1,8 @@
 /* gateway.h - the sherd-gateway of a local cluster.
  *
  * It listens on loopback for Redis, memcached and HTTP clients, on the three ports that follow the
- * keeper's. Like a server, it holds a lock on DIR/gateway.pid and writes to DIR/gateway.log. */
+ * keeper's, and for S3 clients on the port that s3_settings.h chooses. Like a server, it holds a
+ * lock on DIR/gateway.pid and writes to DIR/gateway.log. */
 #ifndef SHERD_CLIENT_CLI_LOCAL_GATEWAY_H
 #define SHERD_CLIENT_CLI_LOCAL_GATEWAY_H
 

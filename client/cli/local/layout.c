@@ -15,6 +15,7 @@
 #include "client/cli/local/local.h"
 #include "client/cli/local/members.h"
 #include "client/cli/local/registry.h"
+#include "client/cli/local/s3_settings.h"
 #include "client/cli/local/text_file.h"
 
 static const char first_line[] = "# Written by 'sherd cluster up'; for servers and clients.\n";
@@ -506,6 +507,7 @@ void cli_layout_remove(const struct cli_place *place, unsigned node_count)
         remove_node(place->dir, i);
     keeper_of(place, path);
     cli_local_remove(path);
+    cli_local_remove(cli_s3_settings_path(place->dir, path));
     cli_local_remove(place->conf);
     if (cli_keys_exist(place->dir)) cli_keys_remove(place->dir, node_count);
 }
