@@ -14,6 +14,9 @@ echo "== up"
 cluster_up --nodes 2 --code 1+1 --store disk --gateway
 prints "redis-cli -p $((base_port + 3))"
 prints "memcached  127.0.0.1:$((base_port + 4))"
+prints "$(grep AWS_SECRET_ACCESS_KEY= "$cluster/s3.env")"
+[ "$(stat -c %a "$cluster/s3.env")" = 600 ] || fail "others can read s3.env"
+cp "$cluster/s3.env" "$work/s3.env"
 url=$(sed -n 's/.* curl \(.*\)KEY$/\1/p' "$out")
 expect 0 redis set fruit cherry
 expect 0 curl -fsS "${url}fruit"
@@ -71,6 +74,8 @@ says "65535"
 
 echo "== up again, on the ports that the failed starts have freed"
 expect 0 local_cluster up --gateway --json
+cmp "$cluster/s3.env" "$work/s3.env" || fail "the settings for S3 have changed"
+prints "\"s3\":\"$(sed -n 's|.*AWS_ENDPOINT_URL=http://||p' "$work/s3.env")\""
 prints "\"http\":\"127.0.0.1:$((base_port + 5))\""
 expect 0 curl -fsS "${url}nut"
 prints almond
