@@ -60,6 +60,14 @@ static const char *skip_aws_chunked(const char *codings, size_t *size)
 }
 
 /* Tabs become spaces, because libmicrohttpd sends no header that has one. */
+static void normalize(char *name, char *value)
+{
+    for (; *name; name++)
+        *name = (char)tolower((unsigned char)*name);
+    while ((value = strchr(value, '\t')))
+        *value = ' ';
+}
+
 static void add_header(struct taking *t, const char *name, struct sherd_bytes value)
 {
     size_t start = t->out->size, name_size = strlen(name);
@@ -70,10 +78,7 @@ static void add_header(struct taking *t, const char *name, struct sherd_bytes va
     if (t->out->has_failed) return;
 
     char *stored_name = t->out->data + start, *stored_value = stored_name + name_size + 1;
-    for (char *c = stored_name; *c; c++)
-        *c = (char)tolower((unsigned char)*c);
-    for (char *tab = stored_value; (tab = strchr(tab, '\t'));)
-        *tab = ' ';
+    normalize(stored_name, stored_value);
     if (!http_is_header_name(http_text(name)) ||
         (value.size > 0 && !http_is_header_value(http_text(stored_value))))
         t->is_malformed = true;
