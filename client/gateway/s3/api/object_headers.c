@@ -1,5 +1,4 @@
 /* The headers that are stored with an object, and their overrides in a GET. */
-#include <ctype.h>
 #include <string.h>
 #include <strings.h>
 

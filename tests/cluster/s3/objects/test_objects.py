@@ -5,9 +5,11 @@ import concurrent.futures
 import datetime
 import hashlib
 import os
+import subprocess
+import uuid
 import zlib
 
-from s3test import KIB, MIB, S3Test, request
+from s3test import KIB, MIB, S3Test, request, wait_until
 
 SIZES = (0, 1, 64 * KIB, 64 * KIB + 1, MIB, 9 * MIB + 3)
 SMALL_AND_LARGE = (100, 100 * KIB)
@@ -252,3 +254,19 @@ class Copies(ObjectTest):
             self.assertEqual(self.raw("PUT", "c", {"x-amz-copy-source": source}).status, 400)
         with self.refused("404"):
             self.head("c")
+
+
+class Quota(ObjectTest):
+    def test_a_full_namespace_refuses_writes_but_not_deletes(self):
+        name = "ns" + uuid.uuid4().hex[:8]
+        command = [os.environ["SHERD"], "ns", "create", name, "--quota", "8MiB"]
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+        self.bucket = self.new_bucket(CreateBucketConfiguration={"LocationConstraint": name})
+        self.put("large", os.urandom(6 * MIB))
+        subprocess.run([*command[:2], "set", name, "--quota", "1MiB"], check=True, stdout=subprocess.DEVNULL)
+        wait_until(lambda: self.raw("PUT", uuid.uuid4().hex, body=b"x").status == 507)
+        self.assertEqual(self.raw("PUT", "large", body=bytes(100 * KIB)).status, 507)
+        self.assertEqual(len(self.get("large")), 6 * MIB)
+        self.s3.delete_object(Bucket=self.bucket, Key="large")
+        with self.refused("NoSuchKey"):
+            self.get("large")
