@@ -14,7 +14,7 @@ endif()
 set_target_properties(sherd_bench PROPERTIES OUTPUT_NAME sherd-bench)
 target_include_directories(sherd_bench PRIVATE ${PROJECT_SOURCE_DIR}) # "bench/report/histogram.h"
 target_link_libraries(sherd_bench PRIVATE sherd_flags sherd sherd_ecc
-  PkgConfig::CURL PkgConfig::ISAL PkgConfig::ZMQ PkgConfig::JANSSON PkgConfig::BSD Threads::Threads m)
+  PkgConfig::CURL PkgConfig::MD PkgConfig::ISAL PkgConfig::ZMQ PkgConfig::JANSSON PkgConfig::BSD Threads::Threads m)
 install(TARGETS sherd_bench COMPONENT cli)
 
 # What a durable store does by itself: beside the server, not a user of the public headers.

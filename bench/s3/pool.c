@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "bench/bench.h"
+#include "bench/s3/signer.h"
 
 enum {
     BUFFER_SIZE = 256 << 10, /* of each connection, for each direction */
@@ -24,6 +25,8 @@ enum {
 struct connection {
     CURL *curl;
     struct bench_s3_request request;
+    struct bench_s3_signature signature;
+    struct curl_slist signed_headers[2]; /* its lines, followed by the pool's */
     uint64_t started_ns;
     size_t compared;
     bool differs;
@@ -36,7 +39,9 @@ struct bench_s3_pool {
     struct curl_slist *headers;
     int epoll;
     uint64_t timer_ns; /* when libcurl wants to be called; 0: never */
-    char base[BASE_MAX];
+    struct bench_s3_signer signer;
+    char base[BASE_MAX], host[BASE_MAX];
+    size_t path_at; /* in base */
     size_t count, in_flight;
     struct connection connections[];
 };
@@ -132,35 +137,32 @@ static bool add_header(struct bench_s3_pool *pool, const char *name, const char 
 
 static bool add_headers(struct bench_s3_pool *pool)
 {
-    const char *token = variable("AWS_SESSION_TOKEN", NULL);
+    const char *token = pool->signer.token;
 
-    return add_header(pool, "x-amz-content-sha256", "UNSIGNED-PAYLOAD") &&
+    return add_header(pool, "Host", pool->host) &&
+           add_header(pool, "x-amz-content-sha256", BENCH_S3_PAYLOAD) &&
            add_header(pool, "Content-Type", "application/octet-stream") &&
            (token == NULL || add_header(pool, "x-amz-security-token", token));
 }
 
 static bool open_connection(struct bench_s3_pool *pool, struct connection *c, uint64_t timeout_ms)
 {
-    const char *region = variable("AWS_REGION", variable("AWS_DEFAULT_REGION", "us-east-1"));
     const char *authorities = variable("AWS_CA_BUNDLE", NULL);
-    char scope[128];
 
     c->curl = curl_easy_init();
     if (c->curl == NULL) return false;
-    snprintf(scope, sizeof(scope), "aws:amz:%s:s3", region);
+    c->signed_headers[0] = (struct curl_slist){c->signature.date, &c->signed_headers[1]};
+    c->signed_headers[1] = (struct curl_slist){c->signature.authorization, pool->headers};
     curl_easy_setopt(c->curl, CURLOPT_PRIVATE, c);
     curl_easy_setopt(c->curl, CURLOPT_WRITEFUNCTION, on_body);
     curl_easy_setopt(c->curl, CURLOPT_WRITEDATA, c);
-    curl_easy_setopt(c->curl, CURLOPT_HTTPHEADER, pool->headers);
+    curl_easy_setopt(c->curl, CURLOPT_HTTPHEADER, c->signed_headers);
     curl_easy_setopt(c->curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(c->curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(c->curl, CURLOPT_TIMEOUT_MS, (long)timeout_ms);
     curl_easy_setopt(c->curl, CURLOPT_BUFFERSIZE, (long)BUFFER_SIZE);
     curl_easy_setopt(c->curl, CURLOPT_UPLOAD_BUFFERSIZE, (long)BUFFER_SIZE);
     return !curl_easy_setopt(c->curl, CURLOPT_PROXY, "") &&
-           !curl_easy_setopt(c->curl, CURLOPT_AWS_SIGV4, scope) &&
-           !curl_easy_setopt(c->curl, CURLOPT_USERNAME, getenv("AWS_ACCESS_KEY_ID")) &&
-           !curl_easy_setopt(c->curl, CURLOPT_PASSWORD, getenv("AWS_SECRET_ACCESS_KEY")) &&
            (authorities == NULL || !curl_easy_setopt(c->curl, CURLOPT_CAINFO, authorities));
 }
 
@@ -179,41 +181,63 @@ static bool open_all(struct bench_s3_pool *pool, uint64_t timeout_ms)
     return true;
 }
 
-static int make_base(const struct bench_s3_settings *s, char base[BASE_MAX])
+static int take_address(struct bench_s3_pool *pool, const struct bench_s3_settings *s)
 {
-    size_t length = strlen(s->endpoint);
+    const char *url = s->endpoint, *host;
+    size_t length;
 
-    if (strncasecmp(s->endpoint, "http://", 7) != 0 && strncasecmp(s->endpoint, "https://", 8) != 0)
+    if (strncasecmp(url, "http://", 7) != 0 && strncasecmp(url, "https://", 8) != 0)
         return bench_fail(BENCH_USAGE, "--endpoint must begin with http:// or https://");
+    host = strchr(url, '/') + 2;
+    length = strcspn(host, "/?#@ \r\n");
+    if (length == 0 || host[length + strspn(host + length, "/ \r\n")] != '\0')
+        return bench_fail(BENCH_USAGE, "--endpoint takes only a host and a port");
     if (*s->bucket == '\0' ||
         s->bucket[strspn(s->bucket, "abcdefghijklmnopqrstuvwxyz0123456789.-")])
         return bench_fail(BENCH_USAGE, "--bucket takes small letters, digits, dots and dashes");
-    if (s->endpoint[length - 1] == '/') length--;
-    if (snprintf(base, BASE_MAX, "%.*s/%s", (int)length, s->endpoint, s->bucket) >= BASE_MAX)
+    pool->path_at = (size_t)(host - url) + length;
+    if (snprintf(pool->base, BASE_MAX, "%.*s/%s", (int)pool->path_at, url, s->bucket) >= BASE_MAX)
         return bench_fail(BENCH_USAGE, "--endpoint and --bucket are too long");
+    memcpy(pool->host, host, length);
+    return 0;
+}
+
+static int take_keys(struct bench_s3_pool *pool)
+{
+    struct bench_s3_signer *s = &pool->signer;
+
+    s->access_key = variable("AWS_ACCESS_KEY_ID", NULL);
+    s->secret = variable("AWS_SECRET_ACCESS_KEY", NULL);
+    s->token = variable("AWS_SESSION_TOKEN", NULL);
+    s->region = variable("AWS_REGION", variable("AWS_DEFAULT_REGION", "us-east-1"));
+    s->host = pool->host;
+    if (s->access_key == NULL || s->secret == NULL)
+        return bench_fail(BENCH_USAGE, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+    if (strlen(s->access_key) > BENCH_S3_NAME_MAX || strlen(s->secret) > BENCH_S3_NAME_MAX ||
+        strlen(s->region) > BENCH_S3_NAME_MAX)
+        return bench_fail(BENCH_USAGE, "a key or a region may have %d bytes", BENCH_S3_NAME_MAX);
     return 0;
 }
 
 int bench_s3_pool_open(const struct bench_s3_settings *settings, struct bench_s3_pool **out)
 {
-    struct bench_s3_pool *pool;
-    char base[BASE_MAX];
-    int code = make_base(settings, base);
+    struct bench_s3_pool *pool =
+        calloc(1, sizeof(*pool) + settings->connections * sizeof(struct connection));
+    int code;
 
-    if (code != 0) return code;
-    if (!variable("AWS_ACCESS_KEY_ID", NULL) || !variable("AWS_SECRET_ACCESS_KEY", NULL))
-        return bench_fail(BENCH_USAGE, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
-    pool = calloc(1, sizeof(*pool) + settings->connections * sizeof(struct connection));
     if (pool == NULL) return bench_fail(BENCH_ENVIRONMENT, "no memory");
-    memcpy(pool->base, base, sizeof(base));
     pool->count = settings->connections;
     pool->epoll = -1;
-    if (curl_global_init(CURL_GLOBAL_DEFAULT) != 0 || !open_all(pool, settings->timeout_ms)) {
+    code = take_address(pool, settings);
+    if (code == 0) code = take_keys(pool);
+    if (code == 0 &&
+        (curl_global_init(CURL_GLOBAL_DEFAULT) || !open_all(pool, settings->timeout_ms)))
+        code = bench_fail(BENCH_ENVIRONMENT, "cannot set up libcurl");
+    if (code == 0)
+        *out = pool;
+    else
         bench_s3_pool_close(pool);
-        return bench_fail(BENCH_ENVIRONMENT, "cannot set up libcurl");
-    }
-    *out = pool;
-    return 0;
+    return code;
 }
 
 void bench_s3_pool_close(struct bench_s3_pool *pool)
@@ -243,6 +267,7 @@ static int start_next(struct bench_s3_pool *pool, const struct bench_s3_load *lo
     c->compared = c->text_size = 0;
     c->started_ns = bench_now_ns();
     snprintf(url, sizeof(url), "%s%s", pool->base, r->target);
+    bench_s3_sign(&pool->signer, r->is_put ? "PUT" : "GET", url + pool->path_at, &c->signature);
     if (r->is_put) { /* As a POST by another name, a small body leaves together with its headers. */
         curl_easy_setopt(c->curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->size);
         curl_easy_setopt(c->curl, CURLOPT_POSTFIELDS, r->bytes ? (const void *)r->bytes : "");
