@@ -62,7 +62,7 @@ static const char *skip_aws_chunked(const char *codings, size_t *size)
 static void normalize(char *name, char *value)
 {
     for (; *name; name++)
-        *name = (char)tolower((unsigned char)*name);
+        if (*name >= 'A' && *name <= 'Z') *name = (char)(*name - 'A' + 'a');
     while ((value = strchr(value, '\t')))
         *value = ' ';
 }
