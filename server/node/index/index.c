@@ -33,6 +33,12 @@ enum sherd_index_state sherd_index_state_of(const struct sherd_index *index, uin
     return SHERD_INDEX_OFF;
 }
 
+uint64_t sherd_index_bytes(const struct sherd_index *index)
+{
+    return index->in_memory.bytes + index->added.bytes + index->removed.bytes +
+           (index->file ? sherd_key_file_bytes(index->file) : 0);
+}
+
 bool sherd_index_covers(const struct sherd_index *index, struct sherd_bytes key)
 {
     struct sherd_bytes within = sherd_key_within(key);

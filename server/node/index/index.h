@@ -49,6 +49,9 @@ void sherd_index_fini(struct sherd_index *index);
 
 enum sherd_index_state sherd_index_state_of(const struct sherd_index *index, uint16_t ns_id);
 
+/* What it takes in memory and on disk together. */
+uint64_t sherd_index_bytes(const struct sherd_index *index);
+
 /* Whether the key belongs into the index while it has entries. */
 bool sherd_index_covers(const struct sherd_index *index, struct sherd_bytes key);
 

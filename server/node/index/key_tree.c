@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 enum {
-    LEAF_BYTES = 4096,
+    LEAF_BYTES = 4032, /* with 4096, the heads of all leaves would compete for few cache lines */
     LEAF_ROOM = LEAF_BYTES - 48, /* less its head and that of malloc */
     LEAF_WORDS = LEAF_ROOM / sizeof(uint16_t),
     MERGED_BYTES_MAX = LEAF_ROOM * 2 / 3,
@@ -218,9 +218,25 @@ bool sherd_key_tree_seek(struct sherd_key_tree *t, struct sherd_bytes from, stru
     return leaf != NULL;
 }
 
+/* It rotates the tree into a list on the way, and so needs no stack. */
+static void free_leaves(struct sherd_key_leaf *leaf)
+{
+    while (leaf) {
+        struct sherd_key_leaf *next = RB_LEFT(leaf, link);
+
+        if (next) {
+            RB_LEFT(leaf, link) = RB_RIGHT(next, link);
+            RB_RIGHT(next, link) = leaf;
+        } else {
+            next = RB_RIGHT(leaf, link);
+            free(leaf);
+        }
+        leaf = next;
+    }
+}
+
 void sherd_key_tree_clear(struct sherd_key_tree *t)
 {
-    while (!RB_EMPTY(&t->leaves))
-        drop_leaf(t, RB_ROOT(&t->leaves));
-    t->count = 0;
+    free_leaves(RB_ROOT(&t->leaves));
+    *t = (struct sherd_key_tree){0};
 }

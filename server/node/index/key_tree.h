@@ -1,7 +1,7 @@
 /* key_tree.h - a set of keys in memory, in the order of their bytes.
  *
- * The keys are packed into leaves of 4 KiB, so each takes two bytes beside its own, and the unused
- * part of its leaf. All zero is an empty set. */
+ * The keys are packed into leaves of about 4 KiB, so each takes two bytes beside its own, and the
+ * unused part of its leaf. All zero is an empty set. */
 #ifndef SHERD_SERVER_NODE_INDEX_KEY_TREE_H
 #define SHERD_SERVER_NODE_INDEX_KEY_TREE_H
 

@@ -1,6 +1,7 @@
 #include "server/service/ordered/ordered.h"
 
 #include <errno.h>
+#include <sys/param.h>
 
 #include "coord/base/bytes.h"
 #include "coord/wire/ordered.h"
@@ -9,7 +10,14 @@
 enum {
     PAGE_BYTES = 1 << 20, /* it ends with the item that passes this */
     VISITS_MAX = 8192,    /* keys looked at for one page */
-    CLOCK_VISITS = 8,     /* between two looks at the clock */
+    BATCH_KEYS = 32,
+    BATCH_BYTES = 4096,
+};
+
+struct batch {
+    size_t count;
+    struct sherd_store_key keys[BATCH_KEYS];
+    uint8_t bytes[BATCH_BYTES];
 };
 
 struct walk {
@@ -88,32 +96,31 @@ static bool holds_value(const struct sherd_record *record, uint64_t time_ms)
 
 /* Puts the record of the key at the position on the page, and moves on. Returns 0; -EBUSY if the
  * page must end before this key; or another negative errno if the page is worthless. */
-static int visit(struct walk *w)
+static int visit(struct walk *w, const struct sherd_store_key *key)
 {
     struct sherd_listing *l = w->listing;
-    struct sherd_store_key key = sherd_records_key(l->records, sherd_key_position_view(&w->at));
     struct sherd_record record;
     size_t skipped = 0;
 
     record.count = 0;
-    if (sherd_bit(w->served, key.partition)) {
-        int rc = sherd_records_load(l->records, &key, false, &record);
+    if (sherd_bit(w->served, key->partition)) {
+        int rc = sherd_records_load(l->records, key, false, &record);
 
         if (rc < 0) return rc;
-        if (record.count == 0) sherd_index_remove(&l->records->index, w->is_in_memory, key.key);
+        if (record.count == 0) sherd_index_remove(&l->records->index, w->is_in_memory, key->key);
     }
     if (record.count != 0) {
-        if (!sherd_listing_show(l, &key, &record)) return -EBUSY;
+        if (!sherd_listing_show(l, key, &record)) return -EBUSY;
         for (uint8_t i = 0; i < record.count; i++)
             record.entries[i].shard = (struct sherd_bytes){NULL, 0};
         if (holds_value(&record, w->time_ms)) {
-            skipped = sherd_ordered_common_prefix(&w->query, key.key);
+            skipped = sherd_ordered_common_prefix(&w->query, key->key);
             w->values++;
         }
         if (!sherd_listing_reserve(
-                l, 1 + sherd_wire_item_bytes(key.key, record.entries, record.count)))
+                l, 1 + sherd_wire_item_bytes(key->key, record.entries, record.count)))
             return -ENOMEM;
-        sherd_ordered_page_put_item(&l->page, key.key, skipped != 0, record.entries, record.count);
+        sherd_ordered_page_put_item(&l->page, key->key, skipped != 0, record.entries, record.count);
     }
     if (skipped != 0)
         pass_prefix(w, skipped);
@@ -122,25 +129,59 @@ static int visit(struct walk *w)
     return 0;
 }
 
+/* Takes the next keys from the index, and has the store fetch their records together. Only
+ * the last can have a common prefix, which may be skipped. */
+static int take_batch(struct walk *w, struct batch *b)
+{
+    static const bool without_shards[BATCH_KEYS];
+    struct sherd_records *records = w->listing->records;
+    size_t wanted = MIN(BATCH_KEYS, w->query.count - w->values + 1), used = 0;
+    struct sherd_key_position at;
+
+    sherd_key_position_set(&at, sherd_key_position_view(&w->at));
+    for (b->count = 0; b->count < wanted && !w->is_at_end; sherd_key_position_pass(&at)) {
+        int rc = sherd_index_seek(&records->index, w->is_in_memory, &at);
+        const struct sherd_bytes key = {b->bytes + used, at.size};
+
+        if (rc < 0) return rc;
+        if (rc == 0 || used + key.size > sizeof(b->bytes) ||
+            !sherd_bytes_has_prefix(sherd_key_position_view(&at), w->query.prefix))
+            break;
+        memcpy(b->bytes + used, at.bytes, key.size);
+        used += key.size;
+        b->keys[b->count++] = sherd_records_key(records, key);
+        if (sherd_ordered_common_prefix(&w->query, key) != 0) break;
+    }
+    if (b->count > 1) {
+        struct sherd_store *store = sherd_stores_of(records->stores, b->keys[0].partition);
+
+        store->ops->expect(store, b->keys, without_shards, b->count);
+    }
+    return 0;
+}
+
 /* Returns the state of the page, or a negative errno. Each page moves on by at least one key. */
 static int put_items(struct walk *w)
 {
     struct sherd_listing *l = w->listing;
     struct sherd_slice slice = sherd_listing_take_slice(l);
+    struct batch batch;
 
-    for (unsigned visits = 0; !w->is_at_end; visits++) {
-        int rc = sherd_index_seek(&l->records->index, w->is_in_memory, &w->at);
+    for (unsigned visits = 0;;) {
+        bool is_late = visits > 0 && sherd_slice_is_over(slice);
+        int rc = take_batch(w, &batch);
 
         if (rc < 0) return rc;
-        if (rc == 0 || !sherd_bytes_has_prefix(sherd_key_position_view(&w->at), w->query.prefix))
-            break;
-        if (w->values == w->query.count || visits == VISITS_MAX || l->page.size >= PAGE_BYTES ||
-            (visits % CLOCK_VISITS == 1 && sherd_slice_is_over(slice)))
-            return SHERD_ORDERED_MORE;
-        rc = visit(w);
-        if (rc < 0) return rc == -EBUSY && visits > 0 ? SHERD_ORDERED_MORE : rc;
+        if (batch.count == 0) return SHERD_ORDERED_END;
+        for (size_t i = 0; i < batch.count; i++, visits++) {
+            sherd_key_position_set(&w->at, batch.keys[i].key);
+            if (is_late || w->values == w->query.count || visits == VISITS_MAX ||
+                l->page.size >= PAGE_BYTES)
+                return SHERD_ORDERED_MORE;
+            rc = visit(w, &batch.keys[i]);
+            if (rc < 0) return rc == -EBUSY && visits > 0 ? SHERD_ORDERED_MORE : rc;
+        }
     }
-    return SHERD_ORDERED_END;
 }
 
 static int make_page(struct walk *w, const struct sherd_namespace *ns)

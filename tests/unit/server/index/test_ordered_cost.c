@@ -76,8 +76,7 @@ static void a_page_costs_little_more_among_many_keys(void **state)
     put_us(0, FEW);
 
     double few = page_us(), ordered = put_us(FEW, MANY), many = page_us();
-    const struct sherd_index *index = &rig->node.records.index;
-    uint64_t bytes = is_on_disk ? sherd_key_file_bytes(index->file) : index->in_memory.bytes;
+    uint64_t bytes = sherd_index_bytes(&rig->node.records.index);
     double opening = is_on_disk ? restart_ms() : 0;
 
     node_close();
