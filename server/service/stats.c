@@ -117,8 +117,8 @@ static json_t *store_json(const struct sherd_node_stats *s, const struct sherd_r
 
     s->stores->main->ops->stats(s->stores->main, &stats);
     sherd_tiers_add_stats(&s->stores->tiers, &stats);
-    return json_pack("{s:o*,s:s,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "memory",
-                     memory_tier_json(s), "kind", s->conf->store, "deleted",
+    return json_pack("{s:o*,s:s,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}",
+                     "memory", memory_tier_json(s), "kind", s->conf->store, "deleted",
                      s->stores->main->is_deleted, "full", is_full(s->stores->main), "fault",
                      fault ? json_string(strerror(-fault)) : json_null(), "damaged",
                      damaged_json(&s->records->damage, rights), "suspect",
@@ -126,7 +126,8 @@ static json_t *store_json(const struct sherd_node_stats *s, const struct sherd_r
                      "bytes_max", number(stats.bytes_max), "keys", number(stats.keys), "shards",
                      number(stats.shards), "shard_bytes", number(stats.shard_bytes), "undecided",
                      number(stats.undecided), "tombstones", number(stats.tombstones), "lost",
-                     number(stats.lost), "cache_bytes", cache_bytes(s, s->stores->main));
+                     number(stats.lost), "cache_bytes", cache_bytes(s, s->stores->main),
+                     "index_bytes", number(sherd_index_bytes(&s->records->index)));
 }
 
 static json_t *counters_json(const struct sherd_node_stats *s)
