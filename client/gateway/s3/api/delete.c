@@ -52,11 +52,6 @@ static void delete_one(struct s3_request *r)
 {
     struct s3_commit *commit = r->state;
 
-    if (s3_request_header(r, "x-amz-if-match-size") ||
-        s3_request_header(r, "x-amz-if-match-last-modified-time")) {
-        s3_fail_with(r, S3_NOT_IMPLEMENTED, "The only condition for a delete is If-Match.");
-        return;
-    }
     commit->place = place_of(r, r->key);
     commit->if_match = s3_request_header(r, "If-Match");
     commit->done = on_one_deleted;

@@ -15,10 +15,7 @@ static void on_found(struct s3_request *r) { s3_upload_change(r->state, add_abor
 
 static void run(struct s3_request *r)
 {
-    if (s3_request_header(r, "x-amz-if-match-initiated-time"))
-        s3_fail_with(r, S3_NOT_IMPLEMENTED, "An abort takes no condition.");
-    else
-        s3_upload_find(r, r->state, on_found, s3_upload_fail_missing);
+    s3_upload_find(r, r->state, on_found, s3_upload_fail_missing);
 }
 
 static void fini(struct s3_request *r) { s3_upload_fini(r->state); }
