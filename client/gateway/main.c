@@ -11,11 +11,13 @@
 #include "client/daemon/notify.h"
 #include "client/gateway/monitor.h"
 #include "client/gateway/options.h"
+#include "client/gateway/s3/collector.h"
+#include "client/gateway/s3/s3.h"
 #include "client/gateway/security.h"
 #include "client/gateway/worker.h"
 
 enum {
-    DESCRIPTORS_SPARE = 320,   /* for the listeners, and the clients that stream changes */
+    DESCRIPTORS_SPARE = 320,   /* for the listeners, and the clients of other threads */
     DESCRIPTORS_A_THREAD = 96, /* for its clients of the cluster */
 };
 
@@ -35,6 +37,12 @@ static void fit_descriptors(struct gateway *gateway)
     gateway->connections_max = (unsigned)(limit.rlim_cur - own);
     log_warn("the limit of file descriptors (ulimit -n) allows only %u connections",
              gateway->connections_max);
+}
+
+/* S3 needs a signature even where the other protocols need no sign-in. */
+static bool may_be_exposed(const struct gateway *gateway, const struct gateway_protocol *protocol)
+{
+    return gateway->is_exposed || (protocol == &s3_protocol && gateway->tls);
 }
 
 /* Returns whether all threads started, and finished their requests. */
@@ -77,6 +85,7 @@ int main(int argc, char **argv)
     static struct gateway_options options;
     struct gateway_endpoint endpoints[GATEWAY_ADDRESSES_MAX];
     struct gateway_monitor *monitor = NULL;
+    struct s3_collector *collector = NULL;
     size_t count = 0;
     sigset_t signals;
 
@@ -93,10 +102,12 @@ int main(int argc, char **argv)
     if (!gateway_security_start(&options) ||
         gateway_monitor_open(&options.gateway, &options.metrics, &monitor) < 0)
         _exit(SHERD_EXIT_ENVIRONMENT);
+    if (options.needs_access_keys && (collector = s3_collector_start(&options.gateway)) == NULL)
+        _exit(SHERD_EXIT_ENVIRONMENT);
     for (; count < options.address_count; count++) {
         endpoints[count].protocol = options.addresses[count].protocol;
         if (gateway_listener_open(&endpoints[count].listener, options.addresses[count].text,
-                                  options.gateway.is_exposed) < 0)
+                                  may_be_exposed(&options.gateway, endpoints[count].protocol)) < 0)
             break;
     }
 
@@ -105,6 +116,7 @@ int main(int argc, char **argv)
     while (count > 0)
         gateway_listener_close(&endpoints[--count].listener);
     if (!is_clean) _exit(SHERD_EXIT_ENVIRONMENT); /* unfinished requests still hold their memory */
+    s3_collector_stop(collector);
     gateway_monitor_close(monitor);
     gateway_security_stop(&options.gateway);
     return EXIT_SUCCESS;
