@@ -137,7 +137,7 @@ class Namespaces(Test):
 
     def test_a_cache_takes_no_bucket(self):
         with self.refused("InvalidLocationConstraint"):
-            self.new_bucket(**placed(new_namespace("--cache")))
+            self.new_bucket(**placed(new_namespace("--kind", "cache")))
 
 
 class Roles(Test):
