@@ -2,7 +2,7 @@
 # clients.sh - round trips of a directory tree through unmodified S3 clients. Source it after s3.sh.
 #
 #   make_tree MIB FOLDER...   fills $tree with these folders, awkward names and a file of MIB MiB
-#   with_aws, with_rclone, with_s3cmd, with_boto3 [PYTHON]
+#   with_aws, with_rclone, with_s3cmd, with_boto3 PYTHON
 #                             each copies the tree to a new bucket and back, and compares
 #   with_restic               backs it up, kills two servers, checks the backup and restores it
 tree=$work/tree
@@ -105,7 +105,7 @@ with_s3cmd() {
 
 with_boto3() {
     new_bucket boto3
-    expect 0 "${1:-/usr/bin/python3}" tests/cluster/s3/clients/round_trip.py "$bucket" "$tree" "$copy"
+    expect 0 "$1" tests/cluster/s3/clients/round_trip.py "$bucket" "$tree" "$copy"
     cat "$out"
     is_equal
 }

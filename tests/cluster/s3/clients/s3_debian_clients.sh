@@ -8,7 +8,7 @@ s3_python -c 'import boto3' || exit 77
 make_tree 20 docs conf
 s3_up "$@"
 with_aws
-with_boto3
+with_boto3 /usr/bin/python3
 with_rclone
 with_s3cmd
 with_restic
