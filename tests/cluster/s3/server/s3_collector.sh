@@ -3,5 +3,5 @@
 . tests/cluster/s3/s3.sh
 
 s3_up
-s3_up --s3-upload-idle 20s
+s3_up --s3-upload-idle 10s
 s3_python -m unittest test_collector || fail "the collector"
