@@ -28,6 +28,16 @@ static bool keep_page(struct sherd_source *s, struct sherd_bytes body)
     return sherd_ordered_page_decode((struct sherd_bytes){s->body, body.size}, &s->page) == 0;
 }
 
+/* Otherwise the same page would be asked for again for ever. */
+static bool moves_on(const struct sherd_source *s)
+{
+    struct sherd_bytes next = s->page.next;
+
+    return s->page.state == SHERD_ORDERED_END ||
+           (sherd_position_is_before(&s->asked, next) &&
+            sherd_position_compare_keys(sherd_position_key(&s->asked), next) < 0);
+}
+
 static void on_page(void *context, const struct sherd_answer *a)
 {
     struct sherd_source *s = context;
@@ -39,7 +49,7 @@ static void on_page(void *context, const struct sherd_answer *a)
     if (a->kind != SHERD_RESULT || !keep_page(s, a->body)) return;
     s->is_building = s->page.state == SHERD_ORDERED_NOT_READY;
     s->has_other_map = s->page.state == SHERD_ORDERED_OFF;
-    if (s->is_building || s->has_other_map) return;
+    if (s->is_building || s->has_other_map || !moves_on(s)) return;
     s->state = SHERD_SOURCE_ARRIVED;
     s->has_new_page = true;
 }
@@ -51,6 +61,7 @@ static void ask(struct sherd_source *s, enum sherd_ordered_start start, struct s
 
     query.start = (uint8_t)start;
     query.from = from;
+    sherd_position_set(&s->asked, start, from);
 
     struct sherd_request request = sherd_ordered_request(&query, buffer);
     /* A node that is known to be late is not asked, since all others would wait with it. */
@@ -96,6 +107,7 @@ static void take_item(struct sherd_source *s, const struct sherd_position *posit
     if (rc == -ENODATA)
         turn_page(s, position);
     else if (rc < 0 || !sherd_bytes_has_prefix(s->item.key, s->query.prefix) ||
+             !sherd_position_is_before(&s->asked, s->item.key) ||
              (has_previous && sherd_position_compare_keys(previous, s->item.key) >= 0))
         s->state = SHERD_SOURCE_FAILED;
     else

@@ -28,6 +28,7 @@ struct sherd_source {
     enum sherd_source_state state;
     bool is_denied, is_building, has_other_map; /* why it has failed */
     bool has_new_page;                          /* the owner clears it */
+    struct sherd_position asked;                /* where the page begins */
     struct sherd_ordered_page page;
     struct sherd_ordered_item item;
     size_t at;
