@@ -107,6 +107,26 @@ static int finish(const struct scan *scan, struct sherd_bytes prefix, enum sherd
     return code;
 }
 
+static bool count_lost(void *context, const struct sherd_scanned *found)
+{
+    *(uint64_t *)context += found->is_lost;
+    return true;
+}
+
+/* `status` counts these too, but their keys mean something only to a gateway. */
+static void tell_of_reserved_losses(const struct cli *cli, struct sherd_client *client)
+{
+    const struct sherd_scan_options reserved = {.ns = SHERD_NS_RESERVED};
+    char count[CLI_COUNT_TEXT], text[CLI_LINE_SIZE], line[CLI_LINE_SIZE];
+    enum sherd_outcome outcome = SHERD_OK;
+    uint64_t lost = 0;
+
+    if (sherd_scan_keys(client, &reserved, count_lost, &lost, &outcome) < 0 || lost == 0) return;
+    snprintf(text, sizeof(text), "not listed: %s of S3 buckets or objects",
+             cli_show_count(count, lost, "LOST value"));
+    cli_complain(cli, text, line);
+}
+
 /* 0, or an exit code. */
 static int take_delimiter(const struct cli *cli, struct sherd_bytes *out)
 {
@@ -142,6 +162,9 @@ static int run_scan(struct cli *cli)
     if (cli->options.json) fputs("{\"keys\":[", stdout);
     rc = sherd_scan_keys(session.client, &range, each, &scan, &outcome);
     cli_bar_clear(&scan.bar);
+    if (rc == 0 && outcome == SHERD_OK && cli->options.lost && range.prefix.size == 0 &&
+        cli->options.limit == 0)
+        tell_of_reserved_losses(cli, session.client);
     cli_session_close(&session);
     if (rc != 0) outcome = rc == -ENOMEM ? SHERD_NO_MEMORY : SHERD_BAD_ARGUMENT;
     return finish(&scan, range.prefix, outcome);
