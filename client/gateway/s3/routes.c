@@ -18,6 +18,8 @@
 static const struct s3_route routes[] = {
     {"GET", S3_OBJECT, "uploadId", "max-parts part-number-marker encoding-type", READER, 0,
      &s3_list_parts, "list_parts"},
+    {"GET", S3_OBJECT, "tagging", "versionId", READER, 0,
+     &s3_get_object_tagging, "get_object_tagging"},
     {"GET", S3_OBJECT, NULL, READING, READER, 0, &s3_get_object, "get_object"},
     {"HEAD", S3_OBJECT, NULL, READING, READER, 0, &s3_get_object, "head_object"},
     {"PUT", S3_OBJECT, "uploadId", "partNumber", WRITER, S3_ROUTE_COPIES,

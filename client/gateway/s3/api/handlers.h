@@ -8,7 +8,8 @@ extern const struct s3_handler s3_list_buckets, s3_create_bucket, s3_delete_buck
     s3_get_bucket_location, s3_get_bucket_versioning;
 
 /* s3_get_object also serves HEAD. */
-extern const struct s3_handler s3_put_object, s3_get_object, s3_copy_object, s3_delete_object;
+extern const struct s3_handler s3_put_object, s3_get_object, s3_copy_object, s3_delete_object,
+    s3_get_object_tagging;
 
 /* These name no key in their path, so they check the user's prefix with s3_request_may(). */
 extern const struct s3_handler s3_delete_objects, s3_list_objects, s3_list_objects_v2,
