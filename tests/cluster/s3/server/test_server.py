@@ -204,7 +204,7 @@ class Addressing(Test):
             self.assertEqual(s3test.request("GET", target, {"Host": host}).body, b"value", host)
 
     def test_keys(self):
-        wanted = ["/lead", "a b+c", "a//b", "a/../b", "x" * 1024, "é%2F?&#"]
+        wanted = ["/lead", "a b+c", "a/../b", "a//b", "x" * 1024, "é%2F?&#"]
         for key in wanted:
             self.put(key, key.encode())
             self.assertEqual(self.get(key), key.encode())
