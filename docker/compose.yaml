@@ -131,6 +131,7 @@ services:
       - 127.0.0.1:${REDIS_PORT:-6379}:6379
       - 127.0.0.1:${MEMCACHED_PORT:-11211}:11211
       - 127.0.0.1:${HTTP_PORT:-8080}:8080
+      - 127.0.0.1:${S3_PORT:-9000}:9000
       - 127.0.0.1:${GATEWAY_METRICS_PORT:-9899}:9899
 
   # These two are for `docker compose run`. New users' credentials go into the volume admin-key.

@@ -2,7 +2,7 @@ sherd-gateway(8) "sherd"
 
 # NAME
 
-sherd-gateway - serve a sherd cluster to Redis, memcached and HTTP clients
+sherd-gateway - serve a sherd cluster to Redis, memcached, HTTP and S3 clients
 
 # SYNOPSIS
 
@@ -11,7 +11,7 @@ sherd-gateway - serve a sherd cluster to Redis, memcached and HTTP clients
 # DESCRIPTION
 
 *sherd-gateway* is a client of a sherd cluster that serves it to other programs through the Redis,
-memcached and HTTP protocols.
+memcached, HTTP and S3 protocols.
 
 @TEXT@
 

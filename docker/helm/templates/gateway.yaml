@@ -12,6 +12,7 @@ spec:
     - {name: redis, port: 6379}
     - {name: memcached, port: 11211}
     - {name: api, port: 8080}
+    - {name: s3, port: 9000}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -44,6 +45,7 @@ spec:
             - {name: SHERD_REDIS, value: "0.0.0.0:6379"}
             - {name: SHERD_MEMCACHED, value: "0.0.0.0:11211"}
             - {name: SHERD_HTTP, value: "0.0.0.0:8080"}
+            - {name: SHERD_S3, value: "0.0.0.0:9000"}
             {{- if $gateway.plaintext }}
             - {name: SHERD_SECURITY, value: none}
             {{- else }}
@@ -55,6 +57,7 @@ spec:
             - {name: redis, containerPort: 6379}
             - {name: memcached, containerPort: 11211}
             - {name: api, containerPort: 8080}
+            - {name: s3, containerPort: 9000}
             - {name: metrics, containerPort: 9899}
           livenessProbe:
             httpGet: {path: /health/live, port: metrics}

@@ -5,6 +5,8 @@ import contextlib
 import json
 import os
 import subprocess
+import unittest
+import urllib.request
 import uuid
 
 import botocore.exceptions
@@ -20,9 +22,15 @@ def new_name():
     return "n" + uuid.uuid4().hex[:12]
 
 
+def new_client(*arguments, **options):
+    client = s3test.client(*arguments, **options)
+    unittest.addModuleCleanup(client.close)
+    return client
+
+
 def new_user(*options):
     user = json.loads(sherd("user", "add", new_name(), "--s3", "--json", *options))
-    return s3test.client(keys=(user["access_key"], user["secret_key"]))
+    return new_client(keys=(user["access_key"], user["secret_key"]))
 
 
 def new_namespace(*options):
@@ -89,15 +97,15 @@ class Buckets(Test):
         self.assertIn(b"<ContinuationToken>many-0101<", page.body)
 
     def test_another_gateway_deletes_it(self):
-        other = s3test.client(os.environ["OTHER_ENDPOINT"])
+        other = new_client(os.environ["OTHER_ENDPOINT"])
         self.s3.head_bucket(Bucket=self.bucket)
         other.delete_bucket(Bucket=self.bucket)
         with self.refused("NoSuchBucket"):
             self.put("late")
 
     def test_another_gateway_makes_it_anew(self):
-        other = s3test.client(os.environ["OTHER_ENDPOINT"])
-        retrying = s3test.client(retries={"total_max_attempts": 2})
+        other = new_client(os.environ["OTHER_ENDPOINT"])
+        retrying = new_client(retries={"total_max_attempts": 2})
         self.s3.head_bucket(Bucket=self.bucket)
         other.delete_bucket(Bucket=self.bucket)
         other.create_bucket(Bucket=self.bucket)
@@ -105,7 +113,7 @@ class Buckets(Test):
         self.assertEqual(other.get_object(Bucket=self.bucket, Key="k")["Body"].read(), b"new")
 
     def test_a_write_and_a_deletion_never_both_succeed(self):
-        other = s3test.client(os.environ["OTHER_ENDPOINT"])
+        other = new_client(os.environ["OTHER_ENDPOINT"])
         with concurrent.futures.ThreadPoolExecutor(2) as pool:
             for _ in range(60):
                 bucket = self.new_bucket()
@@ -138,6 +146,17 @@ class Namespaces(Test):
     def test_a_cache_takes_no_bucket(self):
         with self.refused("InvalidLocationConstraint"):
             self.new_bucket(**placed(new_namespace("--kind", "cache")))
+
+
+class Metrics(Test):
+    def test_requests_are_counted_in_their_namespace(self):
+        namespace = new_namespace()
+        self.bucket = self.new_bucket(**placed(namespace))
+        with self.refused("NoSuchKey"):
+            self.get("k")
+        with urllib.request.urlopen(f"http://127.0.0.1:{os.environ['METRICS_PORT']}/metrics") as page:
+            labels = f'protocol="s3",kind="get_object",outcome="not_found",namespace="{namespace}"'
+            self.assertIn(f"sherd_gateway_requests_total{{{labels}}} 1", page.read().decode().lower())
 
 
 class Roles(Test):
@@ -219,7 +238,7 @@ class Refusals(Test):
     def test_subresources(self):
         self.put("k", b"v")
         for method in ("GET", "PUT", "DELETE"):
-            for target in ("?policy", "?lifecycle", "?acl", "/k?acl", "/k?tagging"):
+            for target in ("?policy", "?lifecycle", "?acl", "/k?acl", "/k?retention"):
                 reply = s3test.request(method, f"/{self.bucket}{target}")
                 self.assert_error(reply, 501, "NotImplemented")
         self.assertEqual(self.get("k"), b"v")
