@@ -30,6 +30,7 @@ if [ "${1-}" = --losses ]; then
     node wipe 2
     expect 0 sherd cluster start --dir "$cluster"
     status_says '7 values LOST'
+    expect 0 sherd scan --lost;                  says '7 LOST values of S3'
     accept_loss_until '"healthy":true'
     step be_empty default
     exit 0

@@ -1,0 +1,92 @@
+"""Where MinIO differs from Amazon's documentation, and sherd follows the documentation.
+
+Each function gets a request and the results of sherd and of MinIO, and says whether it explains
+their whole difference. It names sherd's answer, so a wrong one is not excused. What MinIO cannot be
+asked at all is noted in sequence.py, which leaves it out.
+"""
+
+DEVIATIONS = []
+
+
+def deviation(function):
+    DEVIATIONS.append(function)
+    return function
+
+
+def ending(result):
+    return result.get("code") or result["status"]
+
+
+def without(result, is_left_out):
+    return {name: value for name, value in result.items() if not is_left_out(name)}
+
+
+@deviation
+def wrong_checksum(request, ours, theirs):
+    """Amazon's code for a wrong checksum is BadDigest. MinIO has one of its own."""
+    return (ending(ours), ending(theirs)) == ("BadDigest", "XAmzContentChecksumMismatch")
+
+
+@deviation
+def order_of_conditions(request, ours, theirs):
+    """RFC 7232, to which Amazon refers, tests If-Match and If-Unmodified-Since before
+    If-None-Match. MinIO tests them after it."""
+    has_first = "if-match" in request.headers or "if-unmodified-since" in request.headers
+    return has_first and (ours["status"], theirs["status"]) == (412, 304)
+
+
+@deviation
+def if_match_without_object(request, ours, theirs):
+    """A write with If-Match fails if there is no object. MinIO ignores the condition then."""
+    is_conditional = request.action == "PutObject" and "if-match" in request.headers
+    return is_conditional and (ending(ours), ending(theirs)) == ("NoSuchKey", 200)
+
+
+@deviation
+def suffix_of_empty_object(request, ours, theirs):
+    """No Content-Range can describe a part of an empty object, so the reply is 200. MinIO sends 206
+    with the malformed range 0--1."""
+    is_suffix = request.headers.get("range", "").startswith("bytes=-")
+    is_empty = ours.get("content-length") == theirs.get("content-length") == "0"
+    return is_suffix and is_empty and (ours["status"], theirs["status"]) == (200, 206)
+
+
+@deviation
+def copy_drops_metadata(request, ours, theirs):
+    """A copy keeps the Expires and the checksum of its source. MinIO drops both."""
+
+    def is_dropped(name):
+        return name not in theirs and (name == "expires" or name.startswith("x-amz-checksum-"))
+
+    return request.reads_copy and without(ours, is_dropped) == theirs
+
+
+@deviation
+def checksum_of_whole_range(request, ours, theirs):
+    """A range that covers the whole object has that object's checksum. MinIO sends none with any
+    range."""
+    size = ours.get("content-length", "0")
+    is_whole = ours.get("content-range") == f"bytes 0-{int(size) - 1}/{size}"
+    return is_whole and without(ours, lambda name: name.startswith("x-amz-checksum-")) == theirs
+
+
+@deviation
+def completion_without_parts(request, ours, theirs):
+    """A list without a part does not fit Amazon's schema, which is what MalformedXML says."""
+    is_empty = request.action == "CompleteMultipartUpload" and b"<Part>" not in request.body
+    return is_empty and (ending(ours), ending(theirs)) == ("MalformedXML", "InvalidRequest")
+
+
+@deviation
+def copy_range_beyond_source(request, ours, theirs):
+    """Amazon documents 400 for a source that does not fit the range of a part copy. MinIO sends
+    416, which belongs to the Range header."""
+    is_part_copy = request.action == "UploadPartCopy"
+    return is_part_copy and (ending(ours), ending(theirs)) == ("InvalidArgument", "InvalidRange")
+
+
+@deviation
+def abort_of_ended_upload(request, ours, theirs):
+    """Amazon documents NoSuchUpload for an upload that has ended. MinIO reports success."""
+    is_abort = request.action == "AbortMultipartUpload" and request.upload.has_ended
+    return is_abort and (ending(ours), ending(theirs)) == ("NoSuchUpload", 204)
