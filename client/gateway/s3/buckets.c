@@ -65,18 +65,20 @@ static struct entry *find(struct s3_buckets *all, const char *name)
     return e;
 }
 
+static void drop(struct entry *e)
+{
+    LIST_REMOVE(e, link);
+    e->all->count--;
+    free(e);
+}
+
 static void drop_idle(struct s3_buckets *all)
 {
     struct entry *e, *next;
 
     for (size_t i = 0; i < CHAINS; i++) {
         LIST_FOREACH_SAFE(e, &all->chains[i], link, next)
-        {
-            if (e->is_reading) continue;
-            LIST_REMOVE(e, link);
-            all->count--;
-            free(e);
-        }
+        if (!e->is_reading) drop(e);
     }
 }
 
@@ -133,6 +135,8 @@ static void serve(struct entry *e, enum sherd_outcome outcome)
     }
 }
 
+static void take_waiting(struct entry *e) { STAILQ_CONCAT(&e->served, &e->waiting); }
+
 static void end_read(void *context, enum sherd_outcome outcome)
 {
     struct entry *e = context;
@@ -141,7 +145,7 @@ static void end_read(void *context, enum sherd_outcome outcome)
     e->expires_ms = outcome == SHERD_OK ? gateway_now_ms() + CACHE_MS : 0;
     serve(e, outcome);
     while (!STAILQ_EMPTY(&e->waiting)) {
-        STAILQ_CONCAT(&e->served, &e->waiting);
+        take_waiting(e);
         if (begin_read(e) == 0) return;
         serve(e, SHERD_NO_MEMORY);
     }

@@ -73,10 +73,10 @@ static enum s3_error parse_path(struct s3_target *t, struct sherd_bytes path,
     if (label.size == 0 && path.size == 0) return S3_OK;
 
     struct sherd_bytes name = label.size != 0 ? label : http_split(&t->key, '/');
-    const unsigned char *c = name.data;
     if (name.size >= sizeof(t->bucket)) return S3_INVALID_BUCKET_NAME;
-    for (size_t i = 0; i < name.size; i++)
-        t->bucket[i] = (char)(label.size != 0 ? tolower(c[i]) : c[i]);
+    memcpy(t->bucket, name.data, name.size);
+    for (size_t i = 0; i < label.size; i++)
+        t->bucket[i] = (char)(tolower)((unsigned char)t->bucket[i]);
     if (!s3_bucket_is_name((struct sherd_bytes){t->bucket, name.size}))
         return S3_INVALID_BUCKET_NAME;
     if (t->key.size > S3_KEY_MAX) return S3_KEY_TOO_LONG;

@@ -12,7 +12,7 @@ echo '== mistakes in the options'
 expect 2 env -u SHERD_CONF "$gateway" --redis 127.0.0.1:0
 says '--dir, --conf, --seeds or --credential'
 expect 2 "$gateway" --dir "$cluster"
-says '--redis, --memcached or --http'
+says '--redis, --memcached, --http or --s3'
 expect 2 "$gateway" --dir "$cluster" --redis 127.0.0.1:0 --threads many
 says '--threads must be from 1 to 64'
 expect 6 "$gateway" --dir "$work/nothing" --redis 127.0.0.1:0
