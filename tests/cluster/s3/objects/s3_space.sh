@@ -8,4 +8,4 @@ s3_up
 export SURVIVOR_ENDPOINT="$S3_ENDPOINT"
 s3_up
 s3_python -m unittest test_space || fail "space"
-s3_gateway_kill
+s3_gateway_kill 2>/dev/null # the test has killed it; this makes the harness forget it
