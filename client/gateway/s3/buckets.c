@@ -135,6 +135,7 @@ static void serve(struct entry *e, enum sherd_outcome outcome)
     }
 }
 
+/* NOLINTNEXTLINE(readability-function-size): the nesting is within the macro. */
 static void take_waiting(struct entry *e) { STAILQ_CONCAT(&e->served, &e->waiting); }
 
 static void end_read(void *context, enum sherd_outcome outcome)
