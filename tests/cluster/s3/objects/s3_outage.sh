@@ -1,5 +1,5 @@
 #!/bin/sh
-# Half of the servers freeze during transfers. Each transfer fails visibly, and no object is damaged.
+# Half of the servers freeze during transfers. Each one fails visibly, and damages nothing.
 . tests/cluster/s3/s3.sh
 
 s3_up

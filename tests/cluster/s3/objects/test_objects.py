@@ -2,10 +2,10 @@
 
 import base64
 import concurrent.futures
-import datetime
 import hashlib
 import os
 import subprocess
+import time
 import uuid
 import zlib
 
@@ -44,7 +44,7 @@ class Bytes(ObjectTest):
             self.assertEqual(self.get("k"), body)
             head = self.head("k")
             self.assertEqual((head["ContentLength"], head["ETag"]), (size, etag(body)))
-            self.assertLess(abs(head["LastModified"].timestamp() - datetime.datetime.now().timestamp()), 60)
+            self.assertLess(abs(head["LastModified"].timestamp() - time.time()), 60)
 
     def test_missing(self):
         with self.refused("NoSuchKey"):
@@ -79,7 +79,8 @@ class Bytes(ObjectTest):
                 self.assertEqual(reply.headers["Content-Range"], f"bytes {first}-{end - 1}/{size}")
             self.assertEqual(self.head("k", Range="bytes=2-4")["ContentLength"], 3)
             self.assertEqual(self.get("k", Range="bytes=5-2"), body)
-            self.assertEqual(self.raw("GET", "k", {"Range": "bytes=0-0", "If-Range": '"x"'}).body, body)
+            stale = {"Range": "bytes=0-0", "If-Range": '"x"'}
+            self.assertEqual(self.raw("GET", "k", stale).body, body)
             with self.refused("InvalidRange"):
                 self.get("k", Range=f"bytes={size}-")
             self.assertEqual(self.get("k", PartNumber=1), body)
@@ -138,7 +139,8 @@ class Headers(ObjectTest):
         self.assertEqual((head["ContentType"], head["Metadata"]), ("binary/octet-stream", {}))
 
     def test_aws_chunked_is_not_stored(self):
-        for sent, stored in (("aws-chunked", None), ("gzip,aws-chunked", "gzip"), ("aws-chunked, br", "br")):
+        cases = {"aws-chunked": None, "gzip,aws-chunked": "gzip", "aws-chunked, br": "br"}
+        for sent, stored in cases.items():
             self.assertEqual(self.raw("PUT", "k", {"Content-Encoding": sent}).status, 200)
             self.assertEqual(self.head("k").get("ContentEncoding"), stored)
 
@@ -151,16 +153,19 @@ class Headers(ObjectTest):
     def test_checksum(self):
         for size in SMALL_AND_LARGE:
             body = os.urandom(size)
-            self.assertEqual(self.put("k", body, ChecksumAlgorithm="CRC32")["ChecksumCRC32"], crc32(body))
+            reply = self.put("k", body, ChecksumAlgorithm="CRC32")
+            self.assertEqual(reply["ChecksumCRC32"], crc32(body))
             self.assertEqual(self.head("k", ChecksumMode="ENABLED")["ChecksumCRC32"], crc32(body))
             self.assertNotIn("ChecksumCRC32", self.head("k"))
-            self.assertNotIn("ChecksumCRC32", self.head("k", ChecksumMode="ENABLED", Range="bytes=0-1"))
+            ranged = self.head("k", ChecksumMode="ENABLED", Range="bytes=0-1")
+            self.assertNotIn("ChecksumCRC32", ranged)
 
 
 class Conditions(ObjectTest):
     def test_reads(self):
         tag = self.put("k", b"body")["ETag"]
-        then, before = self.raw("HEAD", "k").headers["Last-Modified"], "Sun, 06 Nov 1994 08:49:37 GMT"
+        then = self.raw("HEAD", "k").headers["Last-Modified"]
+        before = "Sun, 06 Nov 1994 08:49:37 GMT"
         for headers, status in (
             ({"If-Match": tag}, 200),
             ({"If-Match": tag.strip('"')}, 200),
@@ -194,12 +199,14 @@ class Conditions(ObjectTest):
     def test_one_of_many_wins(self):
         for turn in range(4):
             key = f"k{turn}"
-            for headers in (lambda: {"If-None-Match": "*"}, lambda: {"If-Match": self.head(key)["ETag"]}):
-                condition = headers()
+            condition = {"If-None-Match": "*"}
+            for _ in range(2):
                 bodies = [os.urandom(SMALL_AND_LARGE[i % 2]) for i in range(8)]
-                statuses = in_parallel(lambda i: self.raw("PUT", key, condition, bodies[i]).status, 8)
+                replies = in_parallel(lambda i: self.raw("PUT", key, condition, bodies[i]), 8)
+                statuses = [reply.status for reply in replies]
                 self.assertEqual(sorted(statuses), [200] + [412] * 7)
                 self.assertEqual(self.get(key), bodies[statuses.index(200)])
+                condition = {"If-Match": self.head(key)["ETag"]}
 
     def test_unconditional_writers_all_succeed(self):
         bodies = [os.urandom(SMALL_AND_LARGE[i % 2]) for i in range(8)]
@@ -238,7 +245,8 @@ class Copies(ObjectTest):
                 self.copy("k", "k")
             self.copy("k", "k", MetadataDirective="REPLACE", Metadata={"b": "2"})
             self.assertEqual((self.head("k")["Metadata"], self.get("k")), ({"b": "2"}, body))
-            self.assertEqual(self.copy("k", "k", ChecksumAlgorithm="CRC32")["ChecksumCRC32"], crc32(body))
+            result = self.copy("k", "k", ChecksumAlgorithm="CRC32")
+            self.assertEqual(result["ChecksumCRC32"], crc32(body))
 
     def test_refusals(self):
         tag = self.put("k", b"body")["ETag"]
@@ -259,11 +267,10 @@ class Copies(ObjectTest):
 class Quota(ObjectTest):
     def test_a_full_namespace_refuses_writes_but_not_deletes(self):
         name = "ns" + uuid.uuid4().hex[:8]
-        command = [os.environ["SHERD"], "ns", "create", name, "--quota", "8MiB"]
-        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+        subprocess.check_output([os.environ["SHERD"], "ns", "create", name])
         self.bucket = self.new_bucket(CreateBucketConfiguration={"LocationConstraint": name})
         self.put("large", os.urandom(6 * MIB))
-        subprocess.run([*command[:2], "set", name, "--quota", "1MiB"], check=True, stdout=subprocess.DEVNULL)
+        subprocess.check_output([os.environ["SHERD"], "ns", "set", name, "--quota", "1MiB"])
         wait_until(lambda: self.raw("PUT", uuid.uuid4().hex, body=b"x").status == 507)
         self.assertEqual(self.raw("PUT", "large", body=bytes(100 * KIB)).status, 507)
         self.assertEqual(len(self.get("large")), 6 * MIB)

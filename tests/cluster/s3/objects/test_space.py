@@ -39,7 +39,10 @@ class Space(S3Test):
         kept, replaced, slow = os.urandom(2 * MIB), os.urandom(40 * MIB), os.urandom(2 * MIB)
         self.put("kept", kept)
         self.s3.copy_object(
-            Bucket=self.bucket, Key="kept", CopySource=f"{self.bucket}/kept", MetadataDirective="REPLACE"
+            Bucket=self.bucket,
+            Key="kept",
+            CopySource=f"{self.bucket}/kept",
+            MetadataDirective="REPLACE",
         )
         self.put("replaced", replaced)
         self.put("deleted", os.urandom(3 * MIB))
