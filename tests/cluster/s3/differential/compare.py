@@ -1,6 +1,7 @@
 """compare.py FIRST_SEED SEEDS REQUESTS: runs the sequences, and prints each kind of difference."""
 
 import collections
+import itertools
 import os
 import sys
 import time
@@ -18,6 +19,9 @@ seconds = collections.Counter()  # by server
 
 
 def report(where, request, ours, theirs):
+    if "pages" in ours and "pages" in theirs:
+        pairs = itertools.zip_longest(ours["pages"], theirs["pages"], fillvalue={})
+        ours, theirs = next((pair for pair in pairs if pair[0] != pair[1]), (ours, theirs))
     names = sorted(name for name in ours | theirs if ours.get(name) != theirs.get(name))
     if "status" in names:
         names = ["status", "code"]

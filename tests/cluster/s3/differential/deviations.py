@@ -90,3 +90,13 @@ def abort_of_ended_upload(request, ours, theirs):
     """Amazon documents NoSuchUpload for an upload that has ended. MinIO reports success."""
     is_abort = request.action == "AbortMultipartUpload" and request.upload.has_ended
     return is_abort and (ending(ours), ending(theirs)) == ("NoSuchUpload", 204)
+
+
+@deviation
+def empty_last_page(request, ours, theirs):
+    """IsTruncated is false once all results have been returned. MinIO sometimes adds an empty page
+    after a full one."""
+    pages = theirs.get("pages", [])
+    if len(pages) < 2 or any(pages[-1].get(name) for name in ("keys", "prefixes", "parts")):
+        return False
+    return ours == theirs | {"pages": pages[:-2] + [pages[-2] | {"IsTruncated": "false"}]}

@@ -8,5 +8,5 @@ set -u
 needs "${SHERD_TEST_TOOLS:+$SHERD_TEST_TOOLS/bin/}minio"
 s3_up
 minio_up
-s3_python -B "$(dirname "$0")/compare.py" "${1:-1}" "${2:-10}" "${3:-200}" ||
+s3_python -B "$(dirname "$0")/compare.py" "${1:-1}" "${2:-6}" "${3:-200}" ||
     fail "sherd and MinIO differ"

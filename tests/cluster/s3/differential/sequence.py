@@ -78,7 +78,7 @@ class Sequence:
         if self.prefix + "main" not in self.buckets:
             return Request("CreateBucket", "PUT", self.prefix + "main")
         weights = {
-            self.bucket_request: 5, self.put: 22, self.read: 22, self.copy: 7, self.delete: 3,
+            self.bucket_request: 9, self.put: 22, self.read: 22, self.copy: 7, self.delete: 3,
             self.delete_objects: 2, self.list_objects: 16, self.create_upload: 3,
         }  # fmt: skip
         if self.uploads:
@@ -159,7 +159,7 @@ class Sequence:
     # Requests
 
     def bucket_request(self):
-        bucket = self.prefix + self.random.choice(["main", "side", "side"])
+        bucket = self.prefix + self.random.choice(["main", "side", "side", "empty", "empty", "empty"])
         return self.random.choice([
             Request("CreateBucket", "PUT", bucket),
             Request("CreateBucket", "PUT", self.random.choice(["ab", "Upper", "a..b", "1.2.3.4"])),
