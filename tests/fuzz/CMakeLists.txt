@@ -3,14 +3,15 @@
 #
 # sherd_add_fuzz(wire SOURCES records.c LINKS sherd_coord): fuzz_wire.c, corpus/wire, fuzz.wire
 #   CORPUS  more files or folders to begin from, from the root     RUNS  made inputs of the test
+#   FOLDER  the subfolder that has its source
 add_custom_target(fuzz_targets)
 sherd_add_support(sherd_replay replay.c LINKS sherd_coord)
 function(sherd_add_fuzz name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "RUNS" "SOURCES;LINKS;CORPUS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "RUNS;FOLDER" "SOURCES;LINKS;CORPUS")
   if(NOT arg_RUNS)
     set(arg_RUNS 5000)
   endif()
-  add_executable(fuzz_${name} fuzz_${name}.c ${arg_SOURCES})
+  add_executable(fuzz_${name} ./${arg_FOLDER}/fuzz_${name}.c ${arg_SOURCES})
   target_include_directories(fuzz_${name} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(fuzz_${name} PRIVATE sherd_flags ${arg_LINKS})
   add_dependencies(fuzz_targets fuzz_${name})
@@ -72,11 +73,12 @@ set_property(SOURCE ${cli}/main.c APPEND PROPERTY
 sherd_add_fuzz(handshakes SOURCES ${server}/access/handshakes.c LINKS sherd_client_core)
 sherd_add_fuzz(history LINKS sherd_coord sherd_history_tests)
 
-# Every fuzz_gateway_NAME.c is a target on the gateway's code, with corpus/gateway_NAME.
-file(GLOB gateway_targets CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} fuzz_gateway_*.c)
+# Every gateway/fuzz_gateway_NAME.c is a target on the gateway's code, with corpus/gateway_NAME.
+file(GLOB gateway_targets CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/gateway
+  gateway/fuzz_gateway_*.c)
 list(TRANSFORM gateway_targets REPLACE "^fuzz_(.*)\\.c$" "\\1")
 foreach(name IN LISTS gateway_targets)
-  sherd_add_fuzz(${name} LINKS sherd_gateway_core sherd_coord)
+  sherd_add_fuzz(${name} FOLDER gateway LINKS sherd_gateway_core sherd_coord)
 endforeach()
 
 # Writes the corpora: `fuzz_corpus tests/fuzz/corpus`, when a format has changed.

@@ -55,13 +55,14 @@ while [ $# -gt 0 ]; do
         ;;
     -*) die "unknown option '$1'" ;;
     *)
-        [ -f "tests/fuzz/fuzz_$1.c" ] || die "there is no target '$1'"
+        [ -f "tests/fuzz/fuzz_$1.c" ] || [ -f "tests/fuzz/gateway/fuzz_$1.c" ] ||
+            die "there is no target '$1'"
         targets="$targets $1"
         ;;
     esac
     shift
 done
-[ -n "$targets" ] || for file in tests/fuzz/fuzz_*.c; do
+[ -n "$targets" ] || for file in tests/fuzz/fuzz_*.c tests/fuzz/gateway/fuzz_*.c; do
     file=${file##*/fuzz_}
     targets="$targets ${file%.c}"
 done
