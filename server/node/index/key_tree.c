@@ -1,12 +1,13 @@
 #include "server/node/index/key_tree.h"
 
 #include <errno.h>
-#include <stdlib.h>
+#include <sys/mman.h>
 
 enum {
     LEAF_BYTES = 4032, /* with 4096, the heads of all leaves would compete for few cache lines */
-    LEAF_ROOM = LEAF_BYTES - 48, /* less its head and that of malloc */
+    LEAF_ROOM = LEAF_BYTES - 48, /* less its head */
     LEAF_WORDS = LEAF_ROOM / sizeof(uint16_t),
+    BLOCK_LEAVES = 64,
     MERGED_BYTES_MAX = LEAF_ROOM * 2 / 3,
 };
 
@@ -14,11 +15,20 @@ enum {
  * end are written from the back. */
 struct sherd_key_leaf {
     RB_ENTRY(sherd_key_leaf) link;
+    struct sherd_key_block *block;
     uint16_t count, first_size;
     union {
         uint8_t keys[LEAF_ROOM];
         uint16_t ends[LEAF_WORDS];
     };
+};
+
+/* Leaves are mapped in blocks of their own. They live long and cannot move, so in malloc's heap
+ * they would keep the holes between them from joining, and large values from using those. */
+struct sherd_key_block {
+    LIST_ENTRY(sherd_key_block) link; /* while it has a free leaf */
+    uint64_t used;                    /* bit i: leaves[i] */
+    struct sherd_key_leaf leaves[BLOCK_LEAVES];
 };
 
 static size_t start_of(const struct sherd_key_leaf *leaf, size_t index)
@@ -119,9 +129,21 @@ static void append_keys(struct sherd_key_leaf *to, const struct sherd_key_leaf *
 
 static struct sherd_key_leaf *new_leaf(struct sherd_key_tree *t)
 {
-    struct sherd_key_leaf *leaf = malloc(sizeof(*leaf));
+    struct sherd_key_block *block = LIST_FIRST(&t->blocks);
 
-    if (!leaf) return NULL;
+    if (!block) {
+        block =
+            mmap(NULL, sizeof(*block), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+        if (block == MAP_FAILED) return NULL;
+        LIST_INSERT_HEAD(&t->blocks, block, link);
+    }
+
+    int index = __builtin_ctzll(~block->used);
+    struct sherd_key_leaf *leaf = &block->leaves[index];
+
+    block->used |= UINT64_C(1) << index;
+    if (block->used == UINT64_MAX) LIST_REMOVE(block, link);
+    leaf->block = block;
     leaf->count = 0;
     t->bytes += LEAF_BYTES;
     return leaf;
@@ -129,9 +151,15 @@ static struct sherd_key_leaf *new_leaf(struct sherd_key_tree *t)
 
 static void drop_leaf(struct sherd_key_tree *t, struct sherd_key_leaf *leaf)
 {
+    struct sherd_key_block *block = leaf->block;
+
     RB_REMOVE(sherd_key_leaves, &t->leaves, leaf);
-    free(leaf);
     t->bytes -= LEAF_BYTES;
+    if (block->used == UINT64_MAX) LIST_INSERT_HEAD(&t->blocks, block, link);
+    block->used &= ~(UINT64_C(1) << (leaf - block->leaves));
+    if (block->used != 0) return;
+    LIST_REMOVE(block, link);
+    munmap(block, sizeof(*block));
 }
 
 /* A leaf without room for a key has at least three. */
@@ -218,25 +246,9 @@ bool sherd_key_tree_seek(struct sherd_key_tree *t, struct sherd_bytes from, stru
     return leaf != NULL;
 }
 
-/* It rotates the tree into a list on the way, and so needs no stack. */
-static void free_leaves(struct sherd_key_leaf *leaf)
-{
-    while (leaf) {
-        struct sherd_key_leaf *next = RB_LEFT(leaf, link);
-
-        if (next) {
-            RB_LEFT(leaf, link) = RB_RIGHT(next, link);
-            RB_RIGHT(next, link) = leaf;
-        } else {
-            next = RB_RIGHT(leaf, link);
-            free(leaf);
-        }
-        leaf = next;
-    }
-}
-
 void sherd_key_tree_clear(struct sherd_key_tree *t)
 {
-    free_leaves(RB_ROOT(&t->leaves));
-    *t = (struct sherd_key_tree){0};
+    while (!RB_EMPTY(&t->leaves))
+        drop_leaf(t, RB_ROOT(&t->leaves));
+    t->count = 0;
 }

@@ -7,6 +7,7 @@
 
 #include <bsd/sys/tree.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "coord/base/limits.h"
 #include "server/store/store.h"
@@ -36,8 +37,9 @@ static inline void sherd_key_position_pass(struct sherd_key_position *p)
 
 struct sherd_key_tree {
     RB_HEAD(sherd_key_leaves, sherd_key_leaf) leaves;
+    LIST_HEAD(, sherd_key_block) blocks; /* that have a free leaf */
     uint64_t count;
-    uint64_t bytes; /* allocated */
+    uint64_t bytes; /* of its leaves */
 };
 
 /* The key may be there already. Returns 0 or -ENOMEM. */
