@@ -100,3 +100,11 @@ def empty_last_page(request, ours, theirs):
     if len(pages) < 2 or any(pages[-1].get(name) for name in ("keys", "prefixes", "parts")):
         return False
     return ours == theirs | {"pages": pages[:-2] + [pages[-2] | {"IsTruncated": "false"}]}
+
+
+@deviation
+def repeated_completion(request, ours, theirs):
+    """Amazon tells clients to retry a completion, so one that has succeeded succeeds again. MinIO
+    has forgotten the upload by then."""
+    is_repeated = request.action == "CompleteMultipartUpload" and request.upload.is_completed
+    return is_repeated and (ending(ours), ending(theirs)) == (200, "NoSuchUpload")

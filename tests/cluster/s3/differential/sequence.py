@@ -41,6 +41,7 @@ class Upload:
     ids: dict = dataclasses.field(default_factory=dict)  # by endpoint
     etags: dict = dataclasses.field(default_factory=dict)  # by part number
     has_ended: bool = False
+    is_completed: bool = False
 
 
 @dataclasses.dataclass
@@ -95,6 +96,8 @@ class Sequence:
             self.buckets.add(request.bucket)
         elif request.action == "DeleteBucket":
             self.buckets.discard(request.bucket)
+            # MinIO keeps the uploads of a deleted bucket.
+            self.uploads = [upload for upload in self.uploads if upload.bucket != request.bucket]
         elif request.action == "CreateMultipartUpload":
             self.uploads.append(request.upload)
         elif request.action in ("UploadPart", "UploadPartCopy"):
@@ -105,6 +108,7 @@ class Sequence:
         # A few uploads that have ended stay, so that requests name them too.
         if request.action in ("CompleteMultipartUpload", "AbortMultipartUpload"):
             request.upload.has_ended = True
+            request.upload.is_completed |= request.action == "CompleteMultipartUpload"
             if self.chance(0.7):
                 self.uploads.remove(request.upload)
         del self.uploads[:-3]
@@ -203,6 +207,9 @@ class Sequence:
             target = source
         if target != source:
             headers |= self.conditions(source, "x-amz-copy-source-")
+        if "x-amz-copy-source-if-match" in headers:
+            # Amazon then ignores this condition. MinIO does not, and would lack the copy.
+            headers.pop("x-amz-copy-source-if-unmodified-since", None)
         if self.chance(0.4):
             headers |= {"x-amz-metadata-directive": "REPLACE"} | self.some(STORED_HEADERS, 0.3)
         return Request("CopyObject", "PUT", *target, headers=headers)
