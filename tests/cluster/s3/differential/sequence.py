@@ -260,6 +260,8 @@ class Sequence:
 
     def copy_part(self):
         request = self.for_upload("UploadPartCopy", "PUT", self.part_number())
+        if request.upload.has_ended:  # a bad source would be a second fault
+            return self.put_part()
         _, request.headers = self.source()
         if self.chance(0.5):
             first, last = sorted([self.offset(), self.offset()])
