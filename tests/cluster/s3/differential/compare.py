@@ -21,7 +21,11 @@ seconds = collections.Counter()  # by server
 def report(where, request, ours, theirs):
     if "pages" in ours and "pages" in theirs:
         pairs = itertools.zip_longest(ours["pages"], theirs["pages"], fillvalue={})
-        ours, theirs = next((pair for pair in pairs if pair[0] != pair[1]), (ours, theirs))
+        for number, pair in enumerate(pairs, 1):
+            if pair[0] != pair[1]:
+                where += f", page {number}"
+                ours, theirs = pair
+                break
     names = sorted(name for name in ours | theirs if ours.get(name) != theirs.get(name))
     if "status" in names:
         names = ["status", "code"]

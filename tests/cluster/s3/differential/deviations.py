@@ -108,3 +108,18 @@ def repeated_completion(request, ours, theirs):
     has forgotten the upload by then."""
     is_repeated = request.action == "CompleteMultipartUpload" and request.upload.is_completed
     return is_repeated and (ending(ours), ending(theirs)) == (200, "NoSuchUpload")
+
+
+def listed(result, name):
+    return [item for page in result.get("pages", []) for item in page.get(name, [])]
+
+
+@deviation
+def repeated_prefix(request, ours, theirs):
+    """All keys under a common prefix count as one result. With a delimiter other than the slash,
+    MinIO may return that prefix again on the next page."""
+    prefixes = listed(theirs, "prefixes")
+    distinct = list(dict.fromkeys(prefixes))
+    if request.query.get("delimiter", "/") == "/" or distinct == prefixes or "unfinished" in ours:
+        return False
+    return listed(ours, "prefixes") == distinct and listed(ours, "keys") == listed(theirs, "keys")
