@@ -62,6 +62,7 @@ divide() { awk -v a="$1" -v b="$2" -v digits="$3" 'BEGIN { printf "%.*f", digits
 # ---- sherd ----
 measure() { # CODE SIZE COUNT: sets held, beside, rss
     free_cluster_up --nodes $((${1%+*} + ${1#*+})) --code "$1"
+    "$sherd" ns set default --ordered off --dir "$dir" >/dev/null || exit # as in a cache, and Redis
     pids=$(cat "$dir"/node-*.pid)
     # shellcheck disable=SC2086 # a list
     empty=$(resident $pids)
