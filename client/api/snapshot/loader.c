@@ -8,10 +8,10 @@
 #include "coord/base/bytes.h"
 #include "coord/map/claim.h"
 
-enum { RETRIES = 3 };
+enum { RETRIES = 3, UPLOAD_FIRST_BYTE = 'u' /* S3_RECORD_UPLOAD */ };
 
-struct sherd_held_claim {
-    struct sherd_held_claim *next;
+struct sherd_held_record {
+    struct sherd_held_record *next;
     uint32_t ns;
     struct sherd_archive_record record; /* it points into `bytes` */
     uint8_t bytes[];
@@ -144,20 +144,30 @@ static struct sherd_bytes move_to(uint8_t **at, struct sherd_bytes bytes)
 
 static int hold(struct sherd_loader *l, uint32_t ns, const struct sherd_archive_record *record)
 {
-    struct sherd_held_claim *claim =
-        malloc(sizeof(*claim) + record->key.size + record->attributes.size + record->data.size);
+    struct sherd_held_record *held =
+        malloc(sizeof(*held) + record->key.size + record->attributes.size + record->data.size);
 
-    if (!claim) return -ENOMEM;
+    if (!held) return -ENOMEM;
 
-    uint8_t *at = claim->bytes;
+    uint8_t *at = held->bytes;
 
-    *claim = (struct sherd_held_claim){.ns = ns, .record = *record};
-    claim->record.key = move_to(&at, record->key);
-    claim->record.attributes = move_to(&at, record->attributes);
-    claim->record.data = move_to(&at, record->data);
-    *(l->last_claim ? &l->last_claim->next : &l->first_claim) = claim;
-    l->last_claim = claim;
+    *held = (struct sherd_held_record){.ns = ns, .record = *record};
+    held->record.key = move_to(&at, record->key);
+    held->record.attributes = move_to(&at, record->attributes);
+    held->record.data = move_to(&at, record->data);
+    *(l->last_held ? &l->last_held->next : &l->first_held) = held;
+    l->last_held = held;
     return 0;
+}
+
+static bool must_wait(struct sherd_bytes key)
+{
+    if (!sherd_key_is_reserved(key)) return false;
+
+    struct sherd_bytes name = sherd_key_of_caller(key);
+
+    return sherd_is_claim(key, 0) ||
+           (name.size > 0 && *(const uint8_t *)name.data == UPLOAD_FIRST_BYTE);
 }
 
 int sherd_loader_take(struct sherd_loader *l, uint32_t ns,
@@ -165,14 +175,14 @@ int sherd_loader_take(struct sherd_loader *l, uint32_t ns,
 {
     bool has_key = record->kind != SHERD_ARCHIVE_PART && record->kind != SHERD_ARCHIVE_CANCEL;
 
-    return has_key && sherd_is_claim(record->key, 0) ? hold(l, ns, record) : take(l, ns, record);
+    return has_key && must_wait(record->key) ? hold(l, ns, record) : take(l, ns, record);
 }
 
 int sherd_loader_finish(struct sherd_loader *l)
 {
     int rc = flush(l);
 
-    for (const struct sherd_held_claim *c = l->first_claim; rc == 0 && c; c = c->next)
+    for (const struct sherd_held_record *c = l->first_held; rc == 0 && c; c = c->next)
         rc = take(l, c->ns, &c->record);
     return rc < 0 ? rc : flush(l);
 }
@@ -180,12 +190,12 @@ int sherd_loader_finish(struct sherd_loader *l)
 void sherd_loader_fini(struct sherd_loader *l)
 {
     end_upload(l);
-    while (l->first_claim) {
-        struct sherd_held_claim *claim = l->first_claim;
+    while (l->first_held) {
+        struct sherd_held_record *held = l->first_held;
 
-        l->first_claim = claim->next;
-        free(claim);
+        l->first_held = held->next;
+        free(held);
     }
-    l->last_claim = NULL;
+    l->last_held = NULL;
     l->count = l->size = 0;
 }

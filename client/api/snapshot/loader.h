@@ -3,7 +3,8 @@
  * It repeats a write whose outcome is unknown. That is safe because nobody else writes these keys.
  *
  * Claims (coord/map/claim.h) are held back until the end. A gateway that found one earlier would
- * delete the data of an object whose head is still to come. */
+ * delete the data of an object whose head is still to come. So are the records of S3's multipart
+ * uploads, because a gateway turns an old one into a claim. */
 #ifndef SHERD_CLIENT_API_SNAPSHOT_LOADER_H
 #define SHERD_CLIENT_API_SNAPSHOT_LOADER_H
 
@@ -11,7 +12,7 @@
 
 enum { SHERD_LOADER_KEYS = 1024, SHERD_LOADER_BYTES = 16 << 20 };
 
-struct sherd_held_claim;
+struct sherd_held_record;
 
 /* The owner sets the first two members and zeroes the rest. */
 struct sherd_loader {
@@ -20,7 +21,7 @@ struct sherd_loader {
     bool has_written;
     struct sherd_upload *upload; /* NULL while the parts of a large value are skipped */
     uint32_t missing;            /* bytes of it */
-    struct sherd_held_claim *first_claim, *last_claim;
+    struct sherd_held_record *first_held, *last_held;
     size_t count, size;
     struct sherd_op writes[SHERD_LOADER_KEYS];
     uint8_t bytes[SHERD_LOADER_BYTES]; /* of their keys, attributes and values */
@@ -31,7 +32,7 @@ struct sherd_loader {
 int sherd_loader_take(struct sherd_loader *l, uint32_t ns,
                       const struct sherd_archive_record *record);
 
-/* Waits until all that it has taken is written, the claims last. */
+/* Waits until all that it has taken is written, the held records last. */
 int sherd_loader_finish(struct sherd_loader *l);
 
 /* Drops all that it has taken and not yet written. It may be used again afterwards. */
