@@ -109,8 +109,6 @@ sherd_add_script(cluster attributes SECONDS 10)
 sherd_add_test(cluster burst ${harness})
 sherd_add_test(cluster dead_clients LONG BUSY LONG_ARGS --full ${harness})
 sherd_add_test(cluster large LONG_ARGS --full ${harness})
-set_property(TEST cluster.large APPEND PROPERTY ENVIRONMENT # That file gives the reason.
-  LSAN_OPTIONS=print_suppressions=0:suppressions=${CMAKE_CURRENT_SOURCE_DIR}/lsan.supp)
 sherd_add_script(cluster ns SECONDS 12)
 sherd_add_test(cluster scan ${harness} sherd_ecc)
 sherd_add_test(cluster async ${harness})
