@@ -34,6 +34,8 @@ enum sherd_role {
 
 struct sherd_user {
     char name[SHERD_USER_NAME_SIZE]; /* 1 to 63 of a-z, 0-9, '.', '_', '-' and '@' */
+    /* When the record was last changed. The cluster sets it, and it grows with each change. */
+    uint64_t changed_ms;
     enum sherd_role role;
     /* Only readers and writers can be limited. A namespace need not exist yet. */
     uint8_t ns_count; /* 0: all namespaces */
@@ -41,8 +43,6 @@ struct sherd_user {
     char prefix[SHERD_USER_PREFIX_SIZE];      /* of its keys; such a user has no public key */
     uint8_t public_key[SHERD_CURVE_KEY_SIZE]; /* all zero: it can use only gateways */
     uint8_t password_hash[SHERD_PASSWORD_HASH_SIZE]; /* all zero: it has no password */
-    /* When the record was last changed. The cluster sets it, and it grows with each change. */
-    uint64_t changed_ms;
     /* Empty, or 40 random letters and digits. S3's signatures cannot be checked against a hash. */
     char s3_secret[SHERD_S3_SECRET_SIZE];
 };

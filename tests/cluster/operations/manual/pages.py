@@ -32,7 +32,7 @@ def squeeze(text):
 
 class Pages(unittest.TestCase):
     def assert_has_options(self, text, help_text):
-        for option in re.findall(r"^ +(?:-\w, )?(--[a-z-]+)", help_text, re.M):
+        for option in re.findall(r"^ +(?:-\w, )?(--[a-z0-9-]+)", help_text, re.M):
             self.assertRegex(text, rf"(?m)^ +(-\w, )?{option}( |$)")
 
     def check_commands(self, program, page):
