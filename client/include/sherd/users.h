@@ -34,8 +34,6 @@ enum sherd_role {
 
 struct sherd_user {
     char name[SHERD_USER_NAME_SIZE]; /* 1 to 63 of a-z, 0-9, '.', '_', '-' and '@' */
-    /* When the record was last changed. The cluster sets it, and it grows with each change. */
-    uint64_t changed_ms;
     enum sherd_role role;
     /* Only readers and writers can be limited. A namespace need not exist yet. */
     uint8_t ns_count; /* 0: all namespaces */
@@ -45,6 +43,8 @@ struct sherd_user {
     uint8_t password_hash[SHERD_PASSWORD_HASH_SIZE]; /* all zero: it has no password */
     /* Empty, or 40 random letters and digits. S3's signatures cannot be checked against a hash. */
     char s3_secret[SHERD_S3_SECRET_SIZE];
+    /* When the record was last changed. The cluster sets it, and it grows with each change. */
+    uint64_t changed_ms;
 };
 
 /* "reader" and so on, and "revoked" for SHERD_ROLE_NONE. */
