@@ -24,7 +24,7 @@ sherd_add_script(cluster rivals LONG SERIAL TIMEOUT 400)
 sherd_add_script(cluster suite LONG SERIAL TIMEOUT 660)
 
 # cli/
-sherd_add_script(cluster cli SECONDS 80 TIMEOUT 400)
+sherd_add_script(cluster cli LONG SECONDS 80 TIMEOUT 400)
 sherd_add_script(cluster cli_memory LONG SERIAL TIMEOUT 300)
 sherd_add_script(cluster defaults)
 sherd_add_script(cluster exposed)
@@ -34,12 +34,12 @@ sherd_add_script(cluster once)
 sherd_add_script(cluster outage WAITS SECONDS 11)
 sherd_add_script(cluster places WAITS SECONDS 7)
 sherd_add_script(cluster secure)
-sherd_add_test(cluster usage SECONDS 6 LONG_ARGS --full ${harness})
+sherd_add_test(cluster usage LONG SECONDS 6 LONG_ARGS --full ${harness})
 sherd_add_script(cluster verdicts LONG TIMEOUT 400)
 sherd_add_script(cluster zones WAITS SECONDS 13)
 
 # clocks/
-sherd_add_script(cluster ahead WAITS SECONDS 20 TIMEOUT 300)
+sherd_add_script(cluster ahead LONG WAITS SECONDS 20 TIMEOUT 300)
 sherd_add_script(cluster set_back SECONDS 5)
 
 # disk/
@@ -54,26 +54,26 @@ sherd_add_script(cluster failing_disk LONG TIMEOUT 400)
 sherd_add_script(cluster hung_disk LONG TIMEOUT 400)
 sherd_add_script(cluster no_room WAITS SECONDS 17 TIMEOUT 400)
 sherd_add_script(cluster old_store LONG SECONDS 25 TIMEOUT 300)
-sherd_add_script(cluster own_disk WAITS SECONDS 13)
+sherd_add_script(cluster own_disk LONG WAITS SECONDS 13)
 sherd_add_script(cluster power LONG SERIAL TIMEOUT 400)
-sherd_add_test(cluster restart BUSY SECONDS 10 LONG_ARGS --full ${harness})
+sherd_add_test(cluster restart LONG BUSY SECONDS 10 LONG_ARGS --full ${harness})
 sherd_add_script(cluster slow_start LONG TIMEOUT 300)
 sherd_add_script(cluster upgrade)
 
 # keeper/
-sherd_add_script(cluster audit SECONDS 15 TIMEOUT 400)
+sherd_add_script(cluster audit LONG SECONDS 15 TIMEOUT 400)
 sherd_add_script(cluster audit_txn LONG TIMEOUT 400)
 sherd_add_script(cluster mistakes LONG SECONDS 50 TIMEOUT 300)
 sherd_add_script(cluster namesake LONG BUSY)
-sherd_add_script(cluster takeover WAITS SECONDS 30 TIMEOUT 300)
+sherd_add_script(cluster takeover LONG WAITS SECONDS 30 TIMEOUT 300)
 
 # memory/
 sherd_add_script(cluster cache LONG BUSY SECONDS 40 TIMEOUT 400)
 sherd_add_test(cluster memory LONG SERIAL LONG_ARGS --full LABELS release ${harness})
-sherd_add_script(cluster cache_quota SECONDS 8)
-sherd_add_script(cluster collection SECONDS 14)
-sherd_add_script(cluster full_deletes SECONDS 4)
-sherd_add_script(cluster tiers SECONDS 5)
+sherd_add_script(cluster cache_quota LONG SECONDS 8)
+sherd_add_script(cluster collection LONG SECONDS 14)
+sherd_add_script(cluster full_deletes LONG SECONDS 4)
+sherd_add_script(cluster tiers LONG SECONDS 5)
 
 # network/
 sherd_add_script(cluster addresses)
@@ -83,20 +83,20 @@ sherd_add_test(cluster garbage LONG SECONDS 10
   ${harness} sherd_coord sherd_ecc PkgConfig::ZMQ)
 sherd_add_test(cluster handles ${harness})
 sherd_add_script(cluster in_transit)
-sherd_add_script(cluster strangers SECONDS 5)
+sherd_add_script(cluster strangers LONG SECONDS 5)
 
 # recovery/
 sherd_add_script(cluster full_learner LONG TIMEOUT 600)
 sherd_add_script(cluster full_voter LONG TIMEOUT 600)
-sherd_add_test(cluster losses BUSY SECONDS 5 LONG_ARGS --full ${harness})
+sherd_add_test(cluster losses LONG BUSY SECONDS 5 LONG_ARGS --full ${harness})
 sherd_add_script(cluster lost_values LONG BUSY SECONDS 14)
-sherd_add_test(cluster majority WAITS SECONDS 18 LONG_ARGS --full ${harness})
+sherd_add_test(cluster majority LONG WAITS SECONDS 18 LONG_ARGS --full ${harness})
 sherd_add_test(cluster rebuild BUSY SECONDS 12 LONG_ARGS --full LABELS tsan ${harness})
 sherd_add_script(cluster rebuilt LONG TIMEOUT 400)
-sherd_add_script(cluster returning SECONDS 11 TIMEOUT 300)
+sherd_add_script(cluster returning LONG SECONDS 11 TIMEOUT 300)
 sherd_add_test(cluster schedule LONG BUSY LONG_ARGS --full ${harness})
 sherd_add_script(cluster wide LONG SECONDS 10 TIMEOUT 300)
-sherd_add_script(cluster wrong_shard SECONDS 14)
+sherd_add_script(cluster wrong_shard LONG SECONDS 14)
 
 # transactions/
 sherd_add_script(cluster abandoned LONG SERIAL)
@@ -113,7 +113,7 @@ sherd_add_script(cluster ns SECONDS 12)
 sherd_add_test(cluster scan ${harness} sherd_ecc)
 sherd_add_test(cluster async ${harness})
 sherd_add_test(cluster stale_map WAITS SECONDS 5 ${harness})
-sherd_add_test(cluster watch SECONDS 20 ${harness})
+sherd_add_test(cluster watch LONG SECONDS 20 ${harness})
 sherd_add_script(cluster watch_end)
 sherd_add_test(cluster watch_gaps LONG SECONDS 11 TIMEOUT 400 LONG_ARGS --full ${harness} sherd_ecc)
 

@@ -1,1 +1,1 @@
-sherd_add_script(cluster host_names SECONDS 20 WAITS)
+sherd_add_script(cluster host_names LONG SECONDS 20 WAITS)

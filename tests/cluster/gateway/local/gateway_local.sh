@@ -55,7 +55,8 @@ expect 6 local_cluster up
 says "0 of 2 nodes, and the gateway"
 expect 0 local_cluster down
 prints "the gateway stopped"
-tail -n 1 "$cluster/gateway.log" | grep -q stopping || fail "the gateway did not end in order"
+tail -n 3 "$cluster/gateway.log" | grep -q stopping || # S3's threads may log after it.
+    fail "the gateway did not end in order: $(tail -n 5 "$cluster/gateway.log")"
 expect 1 redis ping
 
 echo "== failed starts"

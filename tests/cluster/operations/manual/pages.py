@@ -39,7 +39,7 @@ class Pages(unittest.TestCase):
         text = render(page)
         overview = run(program, "--help")
         self.assert_has_options(text, overview)
-        names = re.findall(r"^  ([a-z]+(?: [a-z]+(?= |$))?)", overview, re.M)
+        names = re.findall(r"^  ([a-z][a-z0-9]*(?: [a-z]+(?= |$))?)", overview, re.M)
         self.assertGreaterEqual(len(names), 10)
         for name in names:
             with self.subTest(command=name):

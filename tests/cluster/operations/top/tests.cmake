@@ -1,1 +1,1 @@
-sherd_add_script(cluster top)
+sherd_add_script(cluster top LONG)

@@ -1,3 +1,3 @@
 add_executable(patient_client cluster/operations/usage/patient_client.c)
 target_link_libraries(patient_client PRIVATE sherd_flags sherd_client_core)
-sherd_add_script(cluster counted_operations SECONDS 8)
+sherd_add_script(cluster counted_operations LONG SECONDS 8)

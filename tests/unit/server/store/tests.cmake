@@ -13,7 +13,7 @@ sherd_add_test(unit store_lmdb_page_size LINKS sherd_lmdb_fixture sherd_store_mo
 sherd_add_support(sherd_lmdb_damage unit/server/store/lmdb/lmdb_damage.c
   LINKS sherd_lmdb_fixture sherd_store_model -Wl,--wrap=pread)
 set(lmdb_damage sherd_lmdb_damage sherd_lmdb_fixture sherd_store_model)
-sherd_add_test(unit store_lmdb_damage HEAVY TIMEOUT 300 LINKS ${lmdb_damage})
+sherd_add_test(unit store_lmdb_damage LONG HEAVY TIMEOUT 300 LINKS ${lmdb_damage})
 sherd_add_test(unit store_lmdb_segments TIMEOUT 300 LINKS ${lmdb_damage}
   -Wl,--wrap=sherd_clock_now_us,--wrap=pwrite,--wrap=fdatasync,--wrap=fsync,--wrap=unlinkat
   -Wl,--wrap=rename,--wrap=mdb_txn_commit)
