@@ -43,7 +43,7 @@ sherd_add_script(cluster ahead LONG WAITS SECONDS 20 TIMEOUT 300)
 sherd_add_script(cluster set_back SECONDS 5)
 
 # disk/
-sherd_add_script(cluster confirmation WAITS SECONDS 16)
+sherd_add_script(cluster confirmation LONG WAITS SECONDS 16)
 sherd_add_test(cluster damage LONG BUSY LONG_ARGS --full ${harness})
 sherd_add_test(cluster disk LONG SECONDS 30 LONG_ARGS --full ${harness})
 target_compile_definitions(test_cluster_disk PRIVATE
