@@ -13,7 +13,8 @@ set -eu
 build="gcc libc6-dev cmake ninja-build pkg-config libisal-dev libzmq3-dev libczmq-dev libbsd-dev
     libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev libsodium-dev
     liblua5.1-0-dev libmicrohttpd-dev libgnutls28-dev libcjose-dev libssl-dev
-    libcurl4-openssl-dev libexpat1-dev libsystemd-dev scdoc dpkg-dev file"
+    libcurl4-openssl-dev libexpat1-dev libhiredis-dev libmemcached-dev libsystemd-dev
+    scdoc dpkg-dev file"
 tests="libcmocka-dev clang clang-format clang-tidy libclang-rt-14-dev spin gcovr git patch
     e2fsprogs iproute2 nftables" # network namespaces: tests/chaos/run.sh
 # The clients that the gateway must serve, and the servers that it is compared with.
@@ -22,7 +23,8 @@ tests="$tests $demo redis-server memcached nodejs node-redis python3
     python3-redis python3-django python3-django-redis python3-pymemcache python3-jsonschema
     openapi-specification openssl python3-jwt python3-cryptography tcpdump
     prometheus python3-yaml zsh man-db etcd-server etcd-client
-    awscli python3-boto3 rclone s3cmd restic"
+    awscli python3-boto3 rclone s3cmd restic nginx-light
+    python3-cffi python3-pip python3-setuptools python3-wheel python3-venv"
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
 compare="$compare redis-tools libmemcached-tools wrk python3" # for bench/gateway.py
 
@@ -85,14 +87,18 @@ if [ "$check" = yes ]; then
     exit 1
 fi
 echo "installing: $missing"
-# The tests want only its programs. Its service would start at once, and listen on all addresses.
-case " $missing " in *" prometheus "*)
-    if [ -d /run/systemd/system ]; then
-        echo "prometheus.service is masked; 'systemctl unmask prometheus' undoes that"
-        as_root systemctl --quiet mask prometheus.service
+# The tests want only their programs. The services would start at once, and listen on all addresses.
+for package in $missing; do
+    case $package in
+    prometheus) service=prometheus ;;
+    nginx-light) service=nginx ;;
+    *) continue ;;
+    esac
+    if [ -d /run/systemd/system ] && [ -n "$(missing_of "$service")" ]; then
+        echo "$service.service is masked; 'systemctl unmask $service' undoes that"
+        as_root systemctl --quiet mask "$service.service"
     fi
-    ;;
-esac
+done
 apt_install >/dev/null || {
     echo "install-deps.sh: failed; once more in 5 s" >&2
     sleep 5

@@ -247,7 +247,7 @@ static bool is_ordered(const struct sherd_ns *ns)
 }
 
 /* -EINVAL: the name is too long to be one. */
-static int describe(const struct sherd_ns *ns, uint8_t action, uint8_t rules,
+static int describe(const struct sherd_ns *ns, uint8_t action, uint16_t rules,
                     struct sherd_namespace_change *out)
 {
     *out = (struct sherd_namespace_change){
@@ -289,7 +289,7 @@ int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rul
                  enum sherd_outcome *outcome)
 {
     struct sherd_namespace_change wanted;
-    int rc = describe(ns, SHERD_NAMESPACE_SET, (uint8_t)rules, &wanted);
+    int rc = describe(ns, SHERD_NAMESPACE_SET, (uint16_t)rules, &wanted);
 
     if (rules == 0 || rules > SHERD_RULES_ALL) return -EINVAL;
     if ((rules & SHERD_NS_ORDER) && ns->order == SHERD_NS_DEFAULT_ORDER) return -EINVAL;

@@ -14,6 +14,7 @@ enum {
     SHERD_PARTITIONS =
         SHERD_DEFAULT_PARTITIONS + (SHERD_NAMESPACES_MAX - 1) * SHERD_NAMESPACE_PARTITIONS,
     SHERD_NAMESPACE_BYTES_MAX = 32, /* of its name, with the closing zero */
+    SHERD_ORIGIN_BYTES_MAX = 256,   /* of its origin's URL, with the closing zero */
     SHERD_KEY_PREFIX_BYTES = 4,     /* of a key that is not in `default` */
     SHERD_NODES_MAX = 256,          /* of a cluster */
     SHERD_OPEN_EPOCHS_MAX = 16,     /* epochs of one partition since its last clean one */

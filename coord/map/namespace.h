@@ -38,7 +38,16 @@ enum sherd_namespace_kind {
 };
 
 /* What goes first from a cache. */
-enum sherd_evict_policy { SHERD_EVICT_S3FIFO, SHERD_EVICT_LRU, SHERD_EVICT_SIEVE };
+enum sherd_evict_policy {
+    SHERD_EVICT_S3FIFO,
+    SHERD_EVICT_LRU,
+    SHERD_EVICT_SIEVE,
+    SHERD_EVICT_LFU,
+    SHERD_EVICT_FIFO,
+};
+
+/* How the writes of a namespace reach its origin. */
+enum sherd_write_mode { SHERD_WRITE_NONE, SHERD_WRITE_THROUGH, SHERD_WRITE_BEHIND };
 
 /* Where a namespace's shards are kept. A node without a disk store keeps both kinds in memory. */
 enum sherd_tier { SHERD_TIER_DISK, SHERD_TIER_MEMORY };
@@ -59,9 +68,13 @@ struct sherd_namespace {
     uint8_t min_shards;       /* 0: the default, see sherd_namespace_min_shards() */
     uint8_t strategy;         /* enum sherd_strategy */
     uint8_t ordered;          /* 1: nodes keep an index of its keys in the order of their bytes */
+    uint8_t pool;             /* the pool whose nodes hold it; 0: `default`, which has all nodes */
+    uint8_t hot_percent;      /* on disk: the share of a node's memory for its hot shards */
+    uint8_t write_mode;       /* enum sherd_write_mode */
     uint32_t value_bytes_max; /* 0: as large as any */
     uint64_t ttl_ms;          /* of what is written without one; 0: it never expires */
     uint64_t quota_bytes;     /* bounds the sum of its data shards on all nodes; 0: no quota */
+    char origin[SHERD_ORIGIN_BYTES_MAX]; /* a URL without credentials; empty: it has no origin */
 };
 
 /* What can be changed of a namespace that is there. */
@@ -73,7 +86,11 @@ enum sherd_namespace_rule {
     SHERD_RULE_MIN_SHARDS = 16,
     SHERD_RULE_QUOTA = 32,
     SHERD_RULE_ORDERED = 64,
-    SHERD_RULES_ALL = 127,
+    SHERD_RULE_POOL = 128,
+    SHERD_RULE_HOT = 256,
+    SHERD_RULE_ORIGIN = 512,
+    SHERD_RULE_WRITE_MODE = 1024,
+    SHERD_RULES_ALL = 2047,
 };
 
 struct sherd_namespaces {
@@ -89,7 +106,7 @@ bool sherd_namespace_is_name(const char *name);
 
 /* Takes these rules over (enum sherd_namespace_rule), and no others. False: they were so before. */
 bool sherd_namespace_take_rules(struct sherd_namespace *ns, const struct sherd_namespace *from,
-                                uint8_t rules);
+                                uint16_t rules);
 
 /* How many voters must hold a new write before it is acknowledged. By default a store with two or
  * more parity shards needs k + 1, so that the next failure does not lose the value. */

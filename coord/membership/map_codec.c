@@ -17,7 +17,7 @@ enum {
     CLUSTER_OFFSET = 8,
     VERSION_OFFSET = 16,
     PEEK_OFFSET = HEAD_BYTES - 2, /* of partition_count, the last field of the head */
-    NAMESPACE_FIXED_BYTES = 35,
+    NAMESPACE_FIXED_BYTES = 39,
     NODE_FIXED_BYTES = 28,
     MOVE_BYTES = 11,
     SETTINGS_FIXED_BYTES = 4,
@@ -44,7 +44,7 @@ _Static_assert(REPORT_FIXED_BYTES + SETTINGS_BYTES_MAX + REPORT_SETS * SHERD_PAR
                        SHERD_PARTITIONS <=
                    (int)SHERD_REPORT_BYTES_MAX,
                "the limit in the header holds");
-_Static_assert(2 + NAMESPACE_FIXED_BYTES + SHERD_NAMESPACE_BYTES_MAX <=
+_Static_assert(3 + NAMESPACE_FIXED_BYTES + SHERD_NAMESPACE_BYTES_MAX + SHERD_ORIGIN_BYTES_MAX <=
                    (int)SHERD_NAMESPACE_CHANGE_BYTES_MAX,
                "a change with the longest name fits");
 
@@ -97,7 +97,8 @@ size_t sherd_map_encoded_max(const struct sherd_map *map)
     SHERD_ASSERT(map->namespaces.count >= 1 && map->namespaces.count <= SHERD_NAMESPACES_MAX);
     for (uint16_t i = 0; i < map->namespaces.count; i++)
         size += NAMESPACE_FIXED_BYTES +
-                text_of(map->namespaces.list[i].name, SHERD_NAMESPACE_BYTES_MAX).size;
+                text_of(map->namespaces.list[i].name, SHERD_NAMESPACE_BYTES_MAX).size +
+                text_of(map->namespaces.list[i].origin, SHERD_ORIGIN_BYTES_MAX).size;
     for (uint16_t i = 0; i < map->node_count; i++)
         size += NODE_FIXED_BYTES + text_of(map->nodes[i].endpoint, SHERD_ENDPOINT_BYTES_MAX).size +
                 text_of(map->nodes[i].zone, SHERD_ZONE_BYTES_MAX).size +
@@ -154,6 +155,10 @@ static uint8_t *put_namespace(uint8_t *at, const struct sherd_namespace *ns)
     at = sherd_bytes_put_u8(at, ns->strategy);
     at = sherd_bytes_put_u8(at, ns->ordered);
     at = sherd_bytes_put_u64(at, ns->quota_bytes);
+    at = sherd_bytes_put_u8(at, ns->pool);
+    at = sherd_bytes_put_u8(at, ns->hot_percent);
+    at = sherd_bytes_put_u8(at, ns->write_mode);
+    at = put_text(at, text_of(ns->origin, SHERD_ORIGIN_BYTES_MAX));
     at = sherd_bytes_put_u32(at, ns->value_bytes_max);
     at = sherd_bytes_put_u64(at, ns->ttl_ms);
     return put_text(at, text_of(ns->name, SHERD_NAMESPACE_BYTES_MAX));
@@ -356,10 +361,12 @@ static bool is_namespace(const struct sherd_map *map, const struct sherd_namespa
         return ns->id != 0 && ns->k == 0 && ns->m == 0 && ns->kind == 0 && ns->evict == 0 &&
                ns->compress == 0 && ns->shed_parity == 0 && ns->value_bytes_max == 0 &&
                ns->ttl_ms == 0 && ns->tier == 0 && ns->min_shards == 0 && ns->quota_bytes == 0 &&
-               ns->strategy == 0 && ns->ordered == 0;
+               ns->strategy == 0 && ns->ordered == 0 && ns->pool == 0 && ns->hot_percent == 0 &&
+               ns->write_mode == 0 && ns->origin[0] == '\0';
     return sherd_namespace_is_name(ns->name) && ns->k >= 1 && ns->k + ns->m <= SHERD_SLOTS_MAX &&
            ns->compress <= 1 && ns->ordered <= 1 && ns->kind <= SHERD_CACHE &&
-           ns->evict <= SHERD_EVICT_SIEVE && ns->shed_parity <= (ns->kind == SHERD_CACHE) &&
+           ns->evict <= SHERD_EVICT_FIFO && ns->hot_percent <= 100 &&
+           ns->write_mode <= SHERD_WRITE_BEHIND && ns->shed_parity <= (ns->kind == SHERD_CACHE) &&
            ns->id < map->namespaces.next_id && ns->quota_bytes <= INT64_MAX &&
            ns->tier <= SHERD_TIER_MEMORY &&
            ns->strategy <= (ns->id == 0 ? SHERD_STRATEGY_ERASURE : SHERD_STRATEGY_RAFT) &&
@@ -383,6 +390,10 @@ static void take_namespace(struct sherd_bytes_reader *b, uint16_t format,
         out->strategy = sherd_bytes_take_u8(b);
         out->ordered = sherd_bytes_take_u8(b);
         out->quota_bytes = sherd_bytes_take_u64(b);
+        out->pool = sherd_bytes_take_u8(b);
+        out->hot_percent = sherd_bytes_take_u8(b);
+        out->write_mode = sherd_bytes_take_u8(b);
+        take_text(b, out->origin, SHERD_ORIGIN_BYTES_MAX);
     } else {
         out->ordered = out->k != 0 && out->kind == SHERD_STORE;
     }
@@ -570,7 +581,7 @@ size_t sherd_namespace_change_encode(const struct sherd_namespace_change *c,
 {
     uint8_t *at = put_namespace(sherd_bytes_put_u8(out, c->action), &c->ns);
 
-    return (size_t)(sherd_bytes_put_u8(at, c->rules) - out);
+    return (size_t)(sherd_bytes_put_u16(at, c->rules) - out);
 }
 
 int sherd_namespace_change_decode(struct sherd_bytes in, struct sherd_namespace_change *out)
@@ -580,7 +591,7 @@ int sherd_namespace_change_decode(struct sherd_bytes in, struct sherd_namespace_
     struct sherd_bytes_reader b = sherd_bytes_read(in);
     out->action = sherd_bytes_take_u8(&b);
     take_namespace(&b, MAP_FORMAT, &out->ns);
-    out->rules = sherd_bytes_take_u8(&b);
+    out->rules = sherd_bytes_take_u16(&b);
     return b.broken || sherd_bytes_left(&b) != 0 ? -EBADMSG : 0;
 }
 

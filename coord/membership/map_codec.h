@@ -50,7 +50,7 @@ uint64_t sherd_map_hash(struct sherd_bytes encoded);
 
 /* What the keeper is asked for. Returns the size; decode: 0 or -EBADMSG, and what is wanted may
  * still be refused (sherd_membership_change). */
-enum { SHERD_NAMESPACE_CHANGE_BYTES_MAX = 72 };
+enum { SHERD_NAMESPACE_CHANGE_BYTES_MAX = 336 };
 size_t sherd_namespace_change_encode(const struct sherd_namespace_change *c,
                                      uint8_t out[SHERD_NAMESPACE_CHANGE_BYTES_MAX]);
 int sherd_namespace_change_decode(struct sherd_bytes in, struct sherd_namespace_change *out);

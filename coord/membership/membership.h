@@ -148,7 +148,7 @@ enum sherd_namespace_action {
 struct sherd_namespace_change {
     uint8_t action;            /* enum sherd_namespace_action; 0: none */
     struct sherd_namespace ns; /* its name, and all that can be chosen */
-    uint8_t rules;             /* enum sherd_namespace_rule: what SET takes of `ns` */
+    uint16_t rules;            /* enum sherd_namespace_rule: what SET takes of `ns` */
 };
 
 struct sherd_membership_config {

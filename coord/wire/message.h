@@ -58,6 +58,10 @@ enum sherd_message_kind {
     SHERD_MIRROR = 53,       /* body: a step of the copy of a slot that moves; answer RESULT */
     SHERD_PAUSE = 54,        /* body: a step of a backup (pause.h); answer RESULT, ACK or NACK */
     SHERD_LIST_ORDERED = 55, /* body: ordered.h; answer RESULT */
+    SHERD_ORIGIN = 56,       /* body: an operation that needs the key's origin; answer RESULT */
+    SHERD_CONTEXT = 57,      /* body: which samples of its host's load; answer RESULT */
+    /* to the keeper */
+    SHERD_POOL = 58, /* body: a change of a pool; answer RESULT or NACK */
     /* answers */
     SHERD_ACK = 32,
     SHERD_NACK = 33,
