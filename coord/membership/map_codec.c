@@ -28,7 +28,7 @@ enum {
     EPOCH_FIXED_BYTES = 8,
     VOTER_BYTES = 6,
     CHECKSUM_BYTES = 8,
-    REPORT_FIXED_BYTES = 2 + 7 * 8 + 4 + 2 + 1 + 1,
+    REPORT_FIXED_BYTES = 2 + 7 * 8 + 4 + 2 + 1 + 1 + 2,
     REPORT_SETS = 5,
     PARTITION_LOST = 1,
     PARTITION_SALVAGE = 2,
@@ -660,6 +660,8 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
                   (r->is_sealing ? REPORT_SEALING : 0) | (r->is_in_memory ? REPORT_IN_MEMORY : 0) |
                   (r->is_serving ? REPORT_SERVING : 0));
     at = sherd_bytes_put_u8(at, r->pressed_tiers);
+    at = sherd_bytes_put_u8(at, r->strain.busy_percent);
+    at = sherd_bytes_put_u8(at, r->strain.full_percent);
     at = put_bits(at, r->rebuilt, r->partitions);
     at = put_bits(at, r->scanned, r->partitions);
     at = put_bits(at, r->was_rebuilt, r->partitions);
@@ -703,6 +705,9 @@ int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
     sherd_bytes_require(&b, flags < 2 * REPORT_SERVING);
     out->pressed_tiers = sherd_bytes_take_u8(&b);
     sherd_bytes_require(&b, out->pressed_tiers >> (SHERD_TIER_MEMORY + 1) == 0);
+    out->strain.busy_percent = sherd_bytes_take_u8(&b);
+    out->strain.full_percent = sherd_bytes_take_u8(&b);
+    sherd_bytes_require(&b, out->strain.busy_percent <= 100 && out->strain.full_percent <= 100);
     sherd_bytes_require(&b, out->node < SHERD_NODES_MAX && out->partitions <= SHERD_PARTITIONS);
     if (b.broken) return -EBADMSG;
     take_bits(&b, out->rebuilt, out->partitions);

@@ -21,6 +21,7 @@
 
 #include "coord/balance/balance.h"
 #include "coord/balance/progress.h"
+#include "coord/base/strain.h"
 #include "coord/map/map.h"
 #include "coord/membership/audit.h"
 #include "coord/membership/move_state.h"
@@ -57,6 +58,7 @@ struct sherd_report {
     bool is_serving; /* clients are reading or writing */
     bool is_full;    /* lately it had no room for a shard that it is to hold */
     uint8_t pressed_tiers; /* bits by enum sherd_tier: tombstones take space that caches need */
+    struct sherd_strain strain;
     struct sherd_settings configured; /* the shared settings in its configuration */
     /* Work finished in the epoch that the partition has in map_version. The node clears these bits
      * of a partition when it seals a map in which the partition has another epoch, or gives the
@@ -103,6 +105,7 @@ struct sherd_member {
     uint64_t full_ms;
     uint8_t pressed_tiers;            /* as last reported */
     struct sherd_settings configured; /* likewise */
+    struct sherd_strain strain;       /* likewise */
     struct sherd_starts starts;
     uint64_t shunned_until_ms;       /* counts as full, though nothing was tried lately */
     uint64_t past[SHERD_PAST_LIVES]; /* incarnations that it had before; a report from one of them

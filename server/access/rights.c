@@ -34,6 +34,7 @@ static const struct rule requests[] = {
     [SHERD_GET_MAP] = {"GET_MAP",      SHERD_ROLE_READER, SERVER,    0},
     [SHERD_FIND_KEEPER] = {"FIND_KEEPER",  SHERD_ROLE_READER, SERVER,    0},
     [SHERD_STATS] = {"STATS",        SHERD_ROLE_READER, SERVER,    0},
+    [SHERD_CONTEXT] = {"CONTEXT",      SHERD_ROLE_READER, SERVER,    0},
     [SHERD_GET_USERS] = {"GET_USERS",    SHERD_ROLE_READER, SERVER,    0},
  /* Its key space is checked with sherd_rights_may_see(). */
     [SHERD_LIST_ORDERED] = {"LIST_ORDERED", SHERD_ROLE_READER, NAMESPACE, 0},

@@ -59,6 +59,7 @@ static const struct row {
     {SHERD_GET_MAP,      0,                    0,                SHERD_ROLE_READER, false},
     {SHERD_FIND_KEEPER,  0,                    0,                SHERD_ROLE_READER, false},
     {SHERD_STATS,        0,                    0,                SHERD_ROLE_READER, false},
+    {SHERD_CONTEXT,      0,                    0,                SHERD_ROLE_READER, false},
     {SHERD_GET_USERS,    0,                    0,                SHERD_ROLE_READER, false},
     {SHERD_RESERVE,      0,                    0,                SHERD_ROLE_READER, false},
     {SHERD_USAGE,        0,                    0,                SHERD_ROLE_READER, false},
