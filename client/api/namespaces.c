@@ -7,6 +7,7 @@
 #include "client/api/nodes.h"
 #include "client/base/clock.h"
 #include "client/engine/maps.h"
+#include "coord/base/origin_url.h"
 #include "coord/membership/map_codec.h"
 #include "coord/membership/nodes.h"
 
@@ -14,7 +15,9 @@ _Static_assert((int)SHERD_NS_MAX >= (int)SHERD_NAMESPACES_MAX, "all of a map fit
 _Static_assert((int)SHERD_NS_CACHE == (int)SHERD_CACHE, "kinds have the same numbers");
 _Static_assert((int)SHERD_NS_RAFT == (int)SHERD_STRATEGY_RAFT, "engines have the same numbers");
 _Static_assert((int)SHERD_NS_LRU == (int)SHERD_EVICT_LRU &&
-                   (int)SHERD_NS_SIEVE == (int)SHERD_EVICT_SIEVE,
+                   (int)SHERD_NS_SIEVE == (int)SHERD_EVICT_SIEVE &&
+                   (int)SHERD_NS_LFU == (int)SHERD_EVICT_LFU &&
+                   (int)SHERD_NS_FIFO == (int)SHERD_EVICT_FIFO,
                "policies have the same numbers");
 _Static_assert((int)SHERD_NS_COMPRESS == (int)SHERD_RULE_COMPRESS &&
                    (int)SHERD_NS_SHED_PARITY == (int)SHERD_RULE_SHED_PARITY &&
@@ -22,9 +25,15 @@ _Static_assert((int)SHERD_NS_COMPRESS == (int)SHERD_RULE_COMPRESS &&
                    (int)SHERD_NS_TTL == (int)SHERD_RULE_TTL &&
                    (int)SHERD_NS_MIN_SHARDS == (int)SHERD_RULE_MIN_SHARDS &&
                    (int)SHERD_NS_QUOTA == (int)SHERD_RULE_QUOTA &&
-                   (int)SHERD_NS_ORDER == (int)SHERD_RULE_ORDERED,
+                   (int)SHERD_NS_ORDER == (int)SHERD_RULE_ORDERED &&
+                   (int)SHERD_NS_HOT == (int)SHERD_RULE_HOT &&
+                   (int)SHERD_NS_ORIGIN == (int)SHERD_RULE_ORIGIN &&
+                   (int)SHERD_NS_WRITE == (int)SHERD_RULE_WRITE_MODE,
                "rules have the same bits");
 _Static_assert((int)SHERD_NS_NAME_SIZE == (int)SHERD_NAMESPACE_BYTES_MAX, "names are as long");
+_Static_assert((int)SHERD_NS_ORIGIN_SIZE == (int)SHERD_ORIGIN_BYTES_MAX, "URLs are as long");
+_Static_assert((int)SHERD_NS_WRITE_BEHIND == (int)SHERD_WRITE_BEHIND,
+               "modes have the same numbers");
 
 enum {
     REPEAT_US = 300000,  /* how often a change is sent while no map shows it */
@@ -67,11 +76,14 @@ int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], siz
                                 .min_shards = ns->min_shards,
                                 .shards_needed = sherd_namespace_min_shards(ns),
                                 .quota_bytes = ns->quota_bytes,
+                                .hot_percent = ns->hot_percent,
+                                .write = (enum sherd_ns_write)ns->write_mode,
                                 .engine = (enum sherd_ns_engine)ns->strategy,
                                 .order = ns->ordered ? SHERD_NS_BY_BYTES : SHERD_NS_UNORDERED};
         for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++)
             if (map->partitions[p].lost && map->partitions[p].k != 0) to->lost++;
         memcpy(to->name, ns->name, sizeof(to->name));
+        memcpy(to->origin, ns->origin, sizeof(to->origin));
         (*count)++;
     }
     return 0;
@@ -246,7 +258,7 @@ static bool is_ordered(const struct sherd_ns *ns)
     return ns->kind == SHERD_NS_STORE && ns->engine == SHERD_NS_EC;
 }
 
-/* -EINVAL: the name is too long to be one. */
+/* -EINVAL: the name or the origin is too long to be one. */
 static int describe(const struct sherd_ns *ns, uint8_t action, uint16_t rules,
                     struct sherd_namespace_change *out)
 {
@@ -263,26 +275,42 @@ static int describe(const struct sherd_ns *ns, uint8_t action, uint16_t rules,
                .min_shards = ns->min_shards,
                .strategy = (uint8_t)ns->engine,
                .ordered = is_ordered(ns),
+               .hot_percent = ns->hot_percent,
+               .write_mode = (uint8_t)ns->write,
                .value_bytes_max = ns->value_max,
                .ttl_ms = ns->ttl_ms,
                .quota_bytes = ns->quota_bytes}
     };
+    if (!memchr(ns->origin, '\0', sizeof(ns->origin))) return -EINVAL;
+    strlcpy(out->ns.origin, ns->origin, sizeof(out->ns.origin));
     return strlcpy(out->ns.name, ns->name, sizeof(out->ns.name)) < sizeof(out->ns.name) ? 0
                                                                                         : -EINVAL;
+}
+
+/* Makes a change unless this side can tell that it is wrong. A URL with credentials is not sent. */
+static int check_and_change(struct sherd_client *c, const struct sherd_namespace_change *wanted,
+                            bool needs_disks, enum sherd_outcome *outcome)
+{
+    const struct sherd_map *map = NULL;
+
+    *outcome = SHERD_BAD_ARGUMENT;
+    if (sherd_origin_url_fault(wanted->ns.origin)) return 0;
+    if (needs_disks ||
+        ((wanted->rules & SHERD_RULE_WRITE_MODE) && wanted->ns.write_mode == SHERD_WRITE_BEHIND)) {
+        int rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);
+
+        if (!map) *outcome = sherd_engine_map_outcome(sherd_client_engine(c));
+        if (!map || !have_disks(map)) return rc;
+    }
+    return change(c, wanted, outcome);
 }
 
 int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns, enum sherd_outcome *outcome)
 {
     struct sherd_namespace_change wanted;
-    const struct sherd_map *map = NULL;
     int rc = describe(ns, SHERD_NAMESPACE_CREATE, SHERD_RULES_ALL, &wanted);
 
-    if (rc == 0 && ns->tier == SHERD_NS_DISK) {
-        rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);
-        *outcome = map ? SHERD_BAD_ARGUMENT : sherd_engine_map_outcome(sherd_client_engine(c));
-        if (!map || !have_disks(map)) return rc;
-    }
-    return rc < 0 ? rc : change(c, &wanted, outcome);
+    return rc < 0 ? rc : check_and_change(c, &wanted, ns->tier == SHERD_NS_DISK, outcome);
 }
 
 int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rules,
@@ -293,7 +321,7 @@ int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rul
 
     if (rules == 0 || rules > SHERD_RULES_ALL) return -EINVAL;
     if ((rules & SHERD_NS_ORDER) && ns->order == SHERD_NS_DEFAULT_ORDER) return -EINVAL;
-    return rc < 0 ? rc : change(c, &wanted, outcome);
+    return rc < 0 ? rc : check_and_change(c, &wanted, false, outcome);
 }
 
 int sherd_ns_drop(struct sherd_client *c, const char *name, enum sherd_outcome *outcome)

@@ -4,6 +4,7 @@
 
 #include "coord/balance/balance.h"
 #include "coord/base/assert.h"
+#include "coord/base/origin_url.h"
 #include "coord/map/placement.h"
 #include "coord/membership/succession.h"
 #include "coord/membership/takeover.h"
@@ -126,11 +127,23 @@ bool sherd_namespaces_can_change(const struct sherd_membership *m, const bool *a
 static bool are_raft_rules(const struct sherd_namespace *ns)
 {
     return !ns->compress && !ns->ordered && !ns->shed_parity && ns->min_shards == 0 &&
-           ns->quota_bytes == 0 && ns->value_bytes_max <= SHERD_RAFT_VALUE_BYTES_MAX;
+           ns->hot_percent == 0 && ns->origin[0] == '\0' && ns->quota_bytes == 0 &&
+           ns->value_bytes_max <= SHERD_RAFT_VALUE_BYTES_MAX;
+}
+
+static bool fit_origin_and_tier(const struct sherd_namespace *ns)
+{
+    bool needs_disk = ns->hot_percent != 0 || ns->write_mode == SHERD_WRITE_BEHIND;
+
+    return ns->hot_percent <= 100 && ns->write_mode <= SHERD_WRITE_BEHIND &&
+           !sherd_origin_url_fault(ns->origin) &&
+           (ns->write_mode == SHERD_WRITE_NONE || ns->origin[0] != '\0') &&
+           (!needs_disk || ns->tier == SHERD_TIER_DISK);
 }
 
 static bool can_exist(const struct sherd_namespace *ns)
 {
+    if (!fit_origin_and_tier(ns)) return false;
     if (ns->strategy == SHERD_STRATEGY_RAFT)
         return ns->kind == SHERD_STORE && ns->tier == SHERD_TIER_DISK && are_raft_rules(ns);
     return ns->strategy == SHERD_STRATEGY_ERASURE && ns->k >= 1 &&
@@ -160,7 +173,7 @@ static enum sherd_reason refuse(struct sherd_membership *m,
 
     if (change->action < SHERD_NAMESPACE_CREATE || change->action > SHERD_NAMESPACE_DROP ||
         !sherd_namespace_is_name(ns->name) || ns->value_bytes_max > SHERD_LARGE_BYTES_MAX ||
-        ns->compress > 1 || ns->kind > SHERD_CACHE || ns->evict > SHERD_EVICT_SIEVE ||
+        ns->compress > 1 || ns->kind > SHERD_CACHE || ns->evict > SHERD_EVICT_FIFO ||
         ns->shed_parity > 1 || ns->ordered > 1 || ns->quota_bytes > INT64_MAX ||
         (change->rules & ~SHERD_RULES_ALL) != 0)
         return SHERD_REASON_BAD;

@@ -1,17 +1,24 @@
 /* ns.c - namespaces: keys of their own, with a code and rules of their own. */
 #include <bsd/string.h>
+#include <ctype.h>
 #include <sherd/config.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/commands.h"
 #include "client/cli/confirm.h"
 #include "client/cli/session.h"
+#include "coord/base/origin_url.h"
 
 enum { MS = 1000 };
 
 static const char *const kinds[] = {[SHERD_NS_STORE] = "store", [SHERD_NS_CACHE] = "cache"};
-static const char *const policies[] = {
-    [SHERD_NS_S3FIFO] = "s3fifo", [SHERD_NS_LRU] = "lru", [SHERD_NS_SIEVE] = "sieve"};
+static const char *const policies[] = {[SHERD_NS_S3FIFO] = "s3fifo",
+                                       [SHERD_NS_LRU] = "lru",
+                                       [SHERD_NS_SIEVE] = "sieve",
+                                       [SHERD_NS_LFU] = "lfu",
+                                       [SHERD_NS_FIFO] = "fifo"};
+static const char *const write_modes[] = {"none", "through", "behind"};
 static const char *const compressions[] = {"none", "lz4"};
 static const char *const tiers[] = {"disk", "memory"}; /* from SHERD_NS_DISK on */
 static const char *const engines[] = {[SHERD_NS_EC] = "ec", [SHERD_NS_RAFT] = "raft"};
@@ -62,14 +69,15 @@ static uint64_t value_max_of(const struct sherd_ns *ns)
 
 static json_t *json_of(const struct sherd_ns *ns)
 {
-    return json_pack("{s:s, s:s, s:s, s:s, s:b, s:i, s:i, s:s, s:I, s:I, s:s, s:i, s:I, s:b}",
-                     "name", ns->name, "engine", engines[ns->engine], "kind", kinds[ns->kind],
-                     "evict", policies[ns->evict], "shed_parity", (int)ns->shed_parity, "k",
-                     (int)ns->k, "m", (int)ns->m, "compress", compressions[ns->compress],
-                     "max_value", (json_int_t)value_max_of(ns), "default_ttl_s",
-                     (json_int_t)(ns->ttl_ms / MS), "tier", tiers[ns->tier - SHERD_NS_DISK],
-                     "min_shards", (int)ns->shards_needed, "quota_bytes",
-                     (json_int_t)ns->quota_bytes, "ordered", ns->order == SHERD_NS_BY_BYTES);
+    return json_pack(
+        "{s:s, s:s, s:s, s:s, s:b, s:i, s:i, s:s, s:I, s:I, s:s, s:i, s:I, s:b, s:i, s:s?, s:s}",
+        "name", ns->name, "engine", engines[ns->engine], "kind", kinds[ns->kind], "evict",
+        policies[ns->evict], "shed_parity", (int)ns->shed_parity, "k", (int)ns->k, "m", (int)ns->m,
+        "compress", compressions[ns->compress], "max_value", (json_int_t)value_max_of(ns),
+        "default_ttl_s", (json_int_t)(ns->ttl_ms / MS), "tier", tiers[ns->tier - SHERD_NS_DISK],
+        "min_shards", (int)ns->shards_needed, "quota_bytes", (json_int_t)ns->quota_bytes, "ordered",
+        ns->order == SHERD_NS_BY_BYTES, "hot_percent", (int)ns->hot_percent, "origin",
+        ns->origin[0] != '\0' ? ns->origin : NULL, "write", write_modes[ns->write]);
 }
 
 /* What namespaces without an expiry of their own follow. The session must have a map. */
@@ -100,6 +108,9 @@ static void print_row(const struct sherd_ns *ns, uint64_t default_ttl_ms)
            compressions[ns->compress], ttl, is_raft ? "etcd" : tiers[ns->tier - SHERD_NS_DISK],
            shards, ns->quota_bytes != 0 ? cli_show_size(quota, ns->quota_bytes) : "none",
            ns->order == SHERD_NS_BY_BYTES ? "yes" : "no");
+    if (ns->hot_percent != 0) printf("  hot shards in %u%% of memory\n", ns->hot_percent);
+    if (ns->origin[0] != '\0')
+        printf("  origin %s, write %s\n", ns->origin, write_modes[ns->write]);
 }
 
 static void print_head(void)
@@ -205,6 +216,65 @@ static int choose_order(const struct cli *cli, struct sherd_ns *ns)
     return code;
 }
 
+static bool is_on_disk(const struct sherd_ns *ns)
+{
+    return ns->tier == SHERD_NS_DEFAULT_TIER ? ns->kind == SHERD_NS_STORE
+                                             : ns->tier == SHERD_NS_DISK;
+}
+
+/* 0, or an exit code. */
+static int choose_hot(const struct cli *cli, struct sherd_ns *ns)
+{
+    const char *text = cli->options.hot;
+    char *end = NULL;
+
+    if (!text) return 0;
+
+    unsigned long percent = strtoul(text, &end, 10);
+
+    if (!isdigit((unsigned char)text[0]) || percent > 100 || end[strspn(end, "% \r\n")] != '\0')
+        return cli_fail(cli, CLI_USAGE, "--hot must be from 0%% to 100%%, not '%.60s'", text);
+    if (percent != 0 && !is_on_disk(ns))
+        return cli_fail(cli, CLI_USAGE, "--hot is for a namespace with --tier disk");
+    ns->hot_percent = (uint8_t)percent;
+    return 0;
+}
+
+/* The URL is not repeated in a report, as it may contain a password. 0, or an exit code. */
+static int take_url(const struct cli *cli, char url[SHERD_NS_ORIGIN_SIZE])
+{
+    size_t size = strlcpy(url, cli->options.origin, SHERD_NS_ORIGIN_SIZE);
+
+    if (size >= SHERD_NS_ORIGIN_SIZE)
+        return cli_fail(cli, CLI_USAGE, "--origin has %d bytes at most", SHERD_NS_ORIGIN_SIZE - 1);
+    while (size > 0 && isspace((unsigned char)url[size - 1]))
+        url[--size] = '\0';
+    for (char *at = url; isalnum((unsigned char)*at); at++)
+        *at = (char)tolower((unsigned char)*at);
+    if (strcmp(url, "none") == 0) url[0] = '\0';
+
+    const char *fault = sherd_origin_url_fault(url);
+
+    return fault ? cli_fail(cli, CLI_USAGE, "--origin is refused: %s", fault) : 0;
+}
+
+/* --origin and --write. A namespace that loses its origin writes to none. 0, or an exit code. */
+static int choose_origin(const struct cli *cli, struct sherd_ns *ns)
+{
+    int code = cli->options.origin ? take_url(cli, ns->origin) : 0;
+    unsigned mode = ns->origin[0] != '\0' ? ns->write : SHERD_NS_WRITE_NONE;
+
+    if (code == 0 && cli->options.write)
+        code = pick(cli, "write", cli->options.write, write_modes, LEN(write_modes), &mode);
+    if (code != 0) return code;
+    if (mode != SHERD_NS_WRITE_NONE && ns->origin[0] == '\0')
+        return cli_fail(cli, CLI_USAGE, "--write %s needs an --origin", write_modes[mode]);
+    if (cli->options.write && mode == SHERD_NS_WRITE_BEHIND && !is_on_disk(ns))
+        return cli_fail(cli, CLI_USAGE, "--write behind needs a namespace with --tier disk");
+    ns->write = (enum sherd_ns_write)mode;
+    return 0;
+}
+
 /* A Raft namespace has no shards, so most options mean nothing to it. 0, or an exit code. */
 static int check_raft(const struct cli *cli)
 {
@@ -221,6 +291,9 @@ static int check_raft(const struct cli *cli)
         {CLI_MIN_SHARDS,  "min-shards" },
         {CLI_QUOTA,       "quota"      },
         {CLI_ORDERED,     "ordered"    },
+        {CLI_ORIGIN,      "origin"     },
+        {CLI_WRITE,       "write"      },
+        {CLI_HOT,         "hot"        },
     };
     cli_option_set given = cli->options.given;
 
@@ -266,7 +339,7 @@ static int choose(const struct cli *cli, struct sherd_ns *ns)
     }
     if (given & CLI_TAKES(KIND)) code = pick(cli, "kind", cli->options.kind, kinds, 2, &kind);
     if (code == 0 && (given & CLI_TAKES(EVICT)))
-        code = pick(cli, "evict", cli->options.evict, policies, 3, &evict);
+        code = pick(cli, "evict", cli->options.evict, policies, LEN(policies), &evict);
     if (code == 0 && (given & CLI_TAKES(COMPRESS)))
         code = pick(cli, "compress", cli->options.compress, compressions, 2, &compress);
     if (code == 0 && (given & CLI_TAKES(EVICT)) && kind != SHERD_NS_CACHE)
@@ -285,7 +358,8 @@ static int choose(const struct cli *cli, struct sherd_ns *ns)
     if (given & CLI_TAKES(MAX_VALUE)) ns->value_max = (uint32_t)cli->options.max_value_bytes;
     if (given & CLI_TAKES(DEFAULT_TTL)) ns->ttl_ms = cli->options.default_ttl_s * MS;
     if (given & CLI_TAKES(QUOTA)) ns->quota_bytes = cli->options.quota_bytes;
-    return 0;
+    code = choose_hot(cli, ns);
+    return code != 0 ? code : choose_origin(cli, ns);
 }
 
 static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_outcome outcome)
@@ -311,8 +385,9 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
     case SHERD_BAD_ARGUMENT:
         why = is_new
                   ? "a name has 1 to 31 of a-z, 0-9, '.', '_' and '-', a code 32 shards at most, "
-                    "and --tier disk needs servers that all have a disk store"
-                  : "'default' cannot be dropped";
+                    "and --tier disk and --write behind need servers that all have a disk store"
+              : cli->command == &cli_ns_set ? "these rules do not go together; nothing changed"
+                                            : "'default' cannot be dropped";
         break;
     case SHERD_DENIED:
     case SHERD_INCOMPATIBLE:
@@ -332,7 +407,10 @@ static unsigned rules_of(cli_option_set given)
            (given & CLI_TAKES(DEFAULT_TTL) ? SHERD_NS_TTL : 0u) |
            (given & CLI_TAKES(MIN_SHARDS) ? SHERD_NS_MIN_SHARDS : 0u) |
            (given & CLI_TAKES(QUOTA) ? SHERD_NS_QUOTA : 0u) |
-           (given & CLI_TAKES(ORDERED) ? SHERD_NS_ORDER : 0u);
+           (given & CLI_TAKES(ORDERED) ? SHERD_NS_ORDER : 0u) |
+           (given & CLI_TAKES(HOT) ? SHERD_NS_HOT : 0u) |
+           (given & CLI_TAKES(ORIGIN) ? SHERD_NS_ORIGIN | SHERD_NS_WRITE : 0u) |
+           (given & CLI_TAKES(WRITE) ? SHERD_NS_WRITE : 0u);
 }
 
 static int change(const struct cli *cli, struct cli_session *s, const struct sherd_ns *ns)
@@ -473,10 +551,14 @@ const struct cli_command cli_ns_create = {
         "A cache with --shed-parity on keeps more values. One without its parity cannot be read\n"
         "while a server that holds a part of it is out, and is gone if that server is. Only in\n"
         "memory, not on disk.\n\n"
+        "With --origin the servers fetch a key that is missing from that URL, and keep it. "
+        "--write\n"
+        "says whether writes go there too: at once (through) or afterwards (behind).\n\n"
         "With --engine raft the values are kept in the cluster's etcd. It is for values of up to\n"
         "256 KiB, such as configuration and locks, and has no transactions, watches or "
         "'explain'.\n\n"
         "  sherd ns create locks --engine raft\n"
+        "  sherd ns create pages --kind cache --origin https://example.com/pages/\n"
         "  sherd ns create images --code 8+3\n"
         "  sherd ns create logs --compress lz4 --quota 10GiB\n"
         "  sherd ns create sessions --code 1+2 --kind cache --default-ttl 3600 --max-value 64KiB\n"
@@ -484,7 +566,7 @@ const struct cli_command cli_ns_create = {
     .options = CLI_TAKES(CODE) | CLI_TAKES(KIND) | CLI_TAKES(EVICT) | CLI_TAKES(MAX_VALUE) |
                CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) | CLI_TAKES(SHED_PARITY) |
                CLI_TAKES(TIER) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA) | CLI_TAKES(ENGINE) |
-               CLI_TAKES(ORDERED),
+               CLI_TAKES(HOT) | CLI_TAKES(ORIGIN) | CLI_TAKES(WRITE) | CLI_TAKES(ORDERED),
     .words_min = 1,
     .words_max = 1,
     .run = run_create,
@@ -501,8 +583,8 @@ const struct cli_command cli_ns_set = {
         "  sherd ns set sessions --default-ttl 0\n"
         "  sherd ns set logs --quota 20GiB\n",
     .options = CLI_TAKES(MAX_VALUE) | CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) |
-               CLI_TAKES(SHED_PARITY) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA) |
-               CLI_TAKES(ORDERED),
+               CLI_TAKES(SHED_PARITY) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA) | CLI_TAKES(HOT) |
+               CLI_TAKES(ORIGIN) | CLI_TAKES(WRITE) | CLI_TAKES(ORDERED),
     .words_min = 1,
     .words_max = 1,
     .run = run_set,

@@ -25,6 +25,8 @@ struct sherd_ns_rules {
     enum sherd_ns_engine engine;
     enum sherd_ns_kind kind;
     bool is_ordered;
+    bool has_origin; /* never so for a reserved key space */
+    enum sherd_ns_write write;
 };
 
 /* The rules of a namespace (0: the client's) by the newest map that the client has. Returns false

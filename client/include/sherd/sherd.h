@@ -555,7 +555,16 @@ enum sherd_ns_kind {
     SHERD_NS_CACHE, /* then the coldest values go; what is lost with too many nodes is a miss */
 };
 
-enum sherd_ns_evict { SHERD_NS_S3FIFO, SHERD_NS_LRU, SHERD_NS_SIEVE };
+enum sherd_ns_evict { SHERD_NS_S3FIFO, SHERD_NS_LRU, SHERD_NS_SIEVE, SHERD_NS_LFU, SHERD_NS_FIFO };
+
+/* How the writes of a namespace reach its origin (docs/origins.md). */
+enum sherd_ns_write {
+    SHERD_NS_WRITE_NONE,    /* never: the origin is only read */
+    SHERD_NS_WRITE_THROUGH, /* before they are acknowledged */
+    SHERD_NS_WRITE_BEHIND,  /* afterwards; needs the disk tier */
+};
+
+enum { SHERD_NS_ORIGIN_SIZE = 256 }; /* of a URL, with the closing zero */
 
 /* Where a namespace keeps its shards. What is in memory is rebuilt when a server restarts. */
 enum sherd_ns_tier {
@@ -599,6 +608,10 @@ struct sherd_ns {
     uint64_t quota_bytes;
     enum sherd_ns_engine engine; /* stays as it is */
     enum sherd_ns_order order;
+    /* On disk: the share of each node's memory in which hot shards are kept too, from 0 to 100. */
+    uint8_t hot_percent;
+    enum sherd_ns_write write;
+    char origin[SHERD_NS_ORIGIN_SIZE]; /* the URL from which misses are fetched; empty: none */
 };
 
 /* The members of struct sherd_ns that sherd_ns_set() can change. */
@@ -610,6 +623,9 @@ enum sherd_ns_rule {
     SHERD_NS_MIN_SHARDS = 16,
     SHERD_NS_QUOTA = 32,
     SHERD_NS_ORDER = 64,
+    SHERD_NS_HOT = 256,
+    SHERD_NS_ORIGIN = 512,
+    SHERD_NS_WRITE = 1024,
 };
 
 /* All there are, as the newest map the client has says. Waits for one; after a pause, up to 0.4 s

@@ -35,7 +35,8 @@ struct sherd_bytes {
     X(DAMAGED, 6, "nothing changed: the value was damaged on its way to the nodes")             \
     X(INCOMPATIBLE, 6, "the servers speak another version of the protocol")                     \
     X(UNSUPPORTED, 2, "the namespace's engine does not support this operation")                 \
-    X(DISABLED, 3, "nothing changed: transactions are turned off by enable_transactions")
+    X(DISABLED, 3, "nothing changed: transactions are turned off by enable_transactions")       \
+    X(ORIGIN_FAILED, 5, "the namespace's origin is down, too slow, or answers with an error")
 
 enum sherd_outcome {
 #define X(name, code, text) SHERD_##name,
