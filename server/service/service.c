@@ -735,9 +735,11 @@ int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
         if (rc < 0) return rc;
         served = turn(s);
         if (served < 0) break;
-        if (*stop && drain_until_ms == 0) drain_until_ms = s->node.clock.now_ms + DRAIN_MS;
-        if (*stop && (served == 0 || s->node.clock.now_ms >= drain_until_ms)) return 0;
-        await_messages(s, *stop ? 0 : SHERD_TICK_MS);
+
+        bool stops = *stop || atomic_load(&s->signals->is_removed);
+        if (stops && drain_until_ms == 0) drain_until_ms = s->node.clock.now_ms + DRAIN_MS;
+        if (stops && (served == 0 || s->node.clock.now_ms >= drain_until_ms)) return 0;
+        await_messages(s, stops ? 0 : SHERD_TICK_MS);
     }
     log_error("the service stops: %s", strerror(-served));
     return served;
