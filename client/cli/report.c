@@ -157,6 +157,7 @@ static const char *remedy_of(const struct cli *cli, enum sherd_outcome outcome)
                "list')";
     case SHERD_DENIED:
         return "; 'sherd user list' shows your rights, and --credential names another key file";
+    case SHERD_ORIGIN_FAILED: return "; the servers' logs say why";
     case SHERD_UNCERTAIN: return "; read the key to see";
     case SHERD_CONFLICT:
         if (is_in_raft(cli)) return "; 'sherd get --json KEY' shows its version";

@@ -218,6 +218,7 @@ static unsigned status_of(enum sherd_outcome outcome)
     case SHERD_CONFLICT: return MHD_HTTP_CONFLICT;
     case SHERD_TOO_BIG: return MHD_HTTP_CONTENT_TOO_LARGE;
     case SHERD_LOST: return MHD_HTTP_INTERNAL_SERVER_ERROR;
+    case SHERD_ORIGIN_FAILED: return MHD_HTTP_BAD_GATEWAY;
     case SHERD_UNCERTAIN: return MHD_HTTP_GATEWAY_TIMEOUT;
     case SHERD_FULL: return MHD_HTTP_INSUFFICIENT_STORAGE;
     default: return MHD_HTTP_SERVICE_UNAVAILABLE;
