@@ -156,6 +156,22 @@ struct sherd_absence {
     uint32_t epoch;
 };
 
+/* Whether a GET may be answered by the client's near cache (sherd/near.h), if it has one. */
+enum sherd_near_use {
+    SHERD_NEAR_DEFAULT, /* yes, unless the cache is `on_request` */
+    SHERD_NEAR_ALLOW,
+    SHERD_NEAR_BYPASS, /* the read is linearizable */
+};
+
+/* How a GET was answered. */
+enum sherd_read_source {
+    SHERD_READ_REMOTE_HIT, /* the cluster had the value */
+    SHERD_READ_LOCAL_HIT,  /* the near cache had it */
+    SHERD_READ_MISS,       /* neither had it, or the read failed */
+    SHERD_READ_SKIP,       /* it bypassed the near cache, or the value is too large for one */
+    SHERD_READ_SOURCES,
+};
+
 /* One operation. The caller owns it and keeps it (and key, value) unchanged until `done` is called
  * from inside sherd_poll(); then it may be freed or submitted again. Zero it before first use. */
 struct sherd_op {
@@ -172,6 +188,7 @@ struct sherd_op {
      * version or shards: they were overwritten at once. Readers cannot tell; watchers are not told
      * of them. */
     bool coalesce;
+    uint8_t near_use; /* GET: enum sherd_near_use */
     int64_t delta;
     uint64_t ttl_ms; /* writes: 0: as the namespace or else default_ttl says; INCREMENT,
                         APPEND, PREPEND: as before. UINT64_MAX: never expires */
@@ -204,6 +221,7 @@ struct sherd_op {
     uint16_t partition;
     struct sherd_slot_info slots[32];
     struct sherd_absence absence; /* GET, LOOK with `tell_deletion` that found no version */
+    uint8_t source;               /* GET: enum sherd_read_source */
 
     void *internal; /* the engine's */
 };
