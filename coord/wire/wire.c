@@ -58,6 +58,7 @@ static const uint16_t request_fields[] = {
     [SHERD_PAUSE] = KNOWN | SINCE | BODY,
     [SHERD_LIST_ORDERED] = KNOWN | KEY | BODY,
     [SHERD_RAFT] = KNOWN | KEY | BODY,
+    [SHERD_ORIGIN] = KNOWN | KEY | BODY,
     [SHERD_CONFIGURE] = KNOWN | EPOCH | SINCE | BODY,
     [SHERD_MIGRATE] = KNOWN | EPOCH | SINCE,
 };

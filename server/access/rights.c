@@ -5,6 +5,7 @@
 #include "coord/base/client_id.h"
 #include "coord/map/decision.h"
 #include "coord/operation/chunk.h"
+#include "coord/wire/origin.h"
 #include "coord/wire/raft.h"
 
 const struct sherd_rights sherd_all_rights = {.role = SHERD_ROLE_NODE};
@@ -94,7 +95,11 @@ static const struct rule *rule_of(const struct sherd_request *r)
     static const struct rule none;
     static const struct rule raft_read = {"RAFT", SHERD_ROLE_READER, NAMESPACE, 0};
     static const struct rule raft_write = {"RAFT", SHERD_ROLE_WRITER, NAMESPACE, 0};
+    static const struct rule origin_read = {"ORIGIN", SHERD_ROLE_READER, NAMESPACE, 0};
+    static const struct rule origin_write = {"ORIGIN", SHERD_ROLE_WRITER, NAMESPACE, 0};
 
+    if (r->kind == SHERD_ORIGIN)
+        return sherd_origin_body_is_write(r->body) ? &origin_write : &origin_read;
     if (r->kind == SHERD_RAFT) return sherd_raft_body_is_write(r->body) ? &raft_write : &raft_read;
     if (r->kind == SHERD_LIST)
         return r->what < sizeof(listings) / sizeof(*listings) ? &listings[r->what] : &none;

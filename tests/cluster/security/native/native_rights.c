@@ -19,6 +19,7 @@
 #include "client/base/clock.h"
 #include "coord/base/client_id.h"
 #include "coord/map/decision.h"
+#include "coord/wire/origin.h"
 #include "coord/wire/raft.h"
 #include "coord/wire/usage.h"
 #include "server/common/map_new.h"
@@ -79,6 +80,9 @@ static const struct row {
     {SHERD_ABORT,        0,                    0,                SHERD_ROLE_WRITER, true },
     {SHERD_RECALL,       0,                    0,                SHERD_ROLE_WRITER, true },
     {SHERD_QUEUE,        0,                    0,                SHERD_ROLE_WRITER, true },
+    {SHERD_ORIGIN,       SHERD_ORIGIN_FETCH,   0,                SHERD_ROLE_READER, true },
+    {SHERD_ORIGIN,       SHERD_ORIGIN_REFRESH, 0,                SHERD_ROLE_WRITER, true },
+    {SHERD_ORIGIN,       SHERD_ORIGIN_WRITE,   0,                SHERD_ROLE_WRITER, true },
     {SHERD_RAFT,         SHERD_RAFT_STAT,      0,                SHERD_ROLE_READER, true },
     {SHERD_RAFT,         SHERD_RAFT_LIST,      0,                SHERD_ROLE_READER, true },
     {SHERD_RAFT,         SHERD_RAFT_PUT,       0,                SHERD_ROLE_WRITER, true },
@@ -175,7 +179,8 @@ static struct sherd_request request_of(const struct row *row)
     r.flags = row->flags;
     r.ballot.epoch = ++r.version.epoch;
     if (row->kind == SHERD_LIST) r.body = key;
-    if (row->kind == SHERD_RAFT) r.body = (struct sherd_bytes){&row->what, 1}; /* the operation */
+    if (row->kind == SHERD_RAFT || row->kind == SHERD_ORIGIN)
+        r.body = (struct sherd_bytes){&row->what, 1}; /* the operation */
     return r;
 }
 
