@@ -2,6 +2,7 @@ include(CMakePackageConfigHelpers)
 
 # Everything of the client but its logs, compiled once.
 sherd_sources(sources base access net value engine engine/cluster engine/operations engine/raft
+  engine/origin
   api api/control api/list api/snapshot api/txn
   api/watch)
 list(FILTER sources EXCLUDE REGEX "/base/(log|refusals|test_hooks)\\.c$")

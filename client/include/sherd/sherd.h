@@ -188,6 +188,9 @@ struct sherd_op {
      * version or shards: they were overwritten at once. Readers cannot tell; watchers are not told
      * of them. */
     bool coalesce;
+    /* In a namespace with an origin: a key that is not cached counts as having no value. Servers
+     * refuse such a write if the namespace's writes go to the origin. */
+    bool skip_origin;
     uint8_t near_use; /* GET: enum sherd_near_use */
     int64_t delta;
     uint64_t ttl_ms; /* writes: 0: as the namespace or else default_ttl says; INCREMENT,
@@ -216,6 +219,7 @@ struct sherd_op {
     uint8_t shards_held; /* writes: how many nodes are known to hold their shard */
     uint8_t shards_total;
     bool degraded;   /* GET, LOOK that found a value: a node of its key was out, late or learning */
+    bool fetched;    /* GET, LOOK: the key was not cached, and the origin was asked */
     bool compressed; /* EXPLAIN: as the next four */
     uint8_t k, slot_count;
     uint16_t partition;
