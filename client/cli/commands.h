@@ -16,6 +16,8 @@ extern const struct cli_command cli_prepend, cli_touch, cli_expire;
 /* reads.c */
 extern const struct cli_command cli_get, cli_mget, cli_exists, cli_ttl, cli_explain;
 extern const struct cli_command cli_take, cli_attrs;
+/* where.c */
+extern const struct cli_command cli_where, cli_alloc;
 /* txn.c */
 extern const struct cli_command cli_txn;
 /* undecided.c */

@@ -45,6 +45,17 @@
       "Bytes of shards on this node, including parity.") \
     X(NAMESPACE_QUOTA, gauge, "sherd_namespace_quota_bytes", "namespace,kind", \
       "The whole namespace's quota. Absent if it has none.") \
+    X(HOT_USED, gauge, "sherd_hot_used_bytes", "namespace", \
+      "Memory that the hot shards of a namespace on disk use, including their overhead.") \
+    X(HOT_CAPACITY, gauge, "sherd_hot_capacity_bytes", "namespace", "Memory that they may use.") \
+    X(HOT_HITS, counter, "sherd_hot_hits_total", "namespace", \
+      "Reads of a shard that were served from its copy in memory.") \
+    X(HOT_MISSES, counter, "sherd_hot_misses_total", "namespace", \
+      "Reads of a shard that went to the disk store.") \
+    X(HOT_PROMOTIONS, counter, "sherd_hot_promotions_total", "namespace", \
+      "Shards that were copied into memory.") \
+    X(HOT_DEMOTIONS, counter, "sherd_hot_demotions_total", "namespace", \
+      "Copies that were dropped, for space or because their key changed.") \
     X(STORE_USED, gauge, "sherd_store_used_bytes", "tier", \
       "Space that the store uses, including its overhead.") \
     X(STORE_CACHE, gauge, "sherd_store_cache_bytes", "tier", \

@@ -227,6 +227,9 @@ enum sherd_answer_flags {
     SHERD_ANSWER_DAMAGED = 64,
     /* To a PREPARE or QUEUE: other clients are in the key's queue. The bit is a PAGE's. */
     SHERD_ANSWER_QUEUE = 32,
+    /* STATE, to a READ with CHECK: the node has a copy of its shard in memory, beside the one on
+     * its disk. The bit is a PAGE's. */
+    SHERD_ANSWER_HOT = SHERD_ANSWER_END,
 };
 
 struct sherd_answer {

@@ -134,11 +134,20 @@ enum sherd_slot_state {
     SHERD_SLOT_SHED, /* has it, and let its parity shard go: the cache has little room */
 };
 
+/* Where a node keeps a shard. */
+enum sherd_level {
+    SHERD_LEVEL_NONE,
+    SHERD_LEVEL_DISK,
+    SHERD_LEVEL_MEMORY,
+    SHERD_LEVEL_BOTH, /* it is hot: on disk, with a copy in memory */
+};
+
 struct sherd_slot_info {
     uint16_t node;
     uint8_t slot;
     uint8_t state; /* enum sherd_slot_state */
     bool learner;
+    uint8_t level; /* enum sherd_level; see sherd/where.h */
 };
 
 struct sherd_value {
