@@ -8,7 +8,7 @@
 enum {
     READ_BYTES = 1 + 4,
     WRITE_BYTES = READ_BYTES + 1 + 1 + BALLOT_BYTES + 5 * 8 + 4,
-    RESULT_BYTES = 1 + BALLOT_BYTES + 8 + 8 + 1 + 1,
+    RESULT_BYTES = 1 + BALLOT_BYTES + 8 + 8 + 1 + 1 + 1,
     SIZES_BYTES = 2 + 4, /* of the attributes and of the value */
 };
 
@@ -112,6 +112,7 @@ void sherd_origin_result_encode(const struct sherd_origin_result *r, uint8_t *ou
     at = sherd_bytes_put_u64(at, (uint64_t)r->number);
     at = sherd_bytes_put_u8(at, r->shards_held);
     at = sherd_bytes_put_u8(at, r->shards_total);
+    at = sherd_bytes_put_u8(at, r->is_uncached);
     put_content(at, r->attributes, r->value);
 }
 
@@ -129,6 +130,11 @@ int sherd_origin_result_decode(struct sherd_bytes body, struct sherd_origin_resu
     out->number = (int64_t)sherd_bytes_take_u64(&in);
     out->shards_held = sherd_bytes_take_u8(&in);
     out->shards_total = sherd_bytes_take_u8(&in);
+
+    uint8_t is_uncached = sherd_bytes_take_u8(&in);
+
+    sherd_bytes_require(&in, is_uncached <= 1);
+    out->is_uncached = is_uncached != 0;
     take_content(&in, &out->attributes, &out->value);
     return end_of(&in);
 }

@@ -50,6 +50,9 @@ struct sherd_origin_request {
 
 struct sherd_origin_result {
     enum sherd_outcome outcome;
+    /* After OK to a FETCH or REFRESH: the cache has no space for the value, so it is here, with a
+     * version that was never stored. */
+    bool is_uncached;
     /* Of a WRITE: the results of struct sherd_op. */
     struct sherd_ballot version;
     uint64_t expires_ms;
