@@ -1,6 +1,5 @@
 #include "server/recovery/heartbeat.h"
 
-#include <signal.h>
 #include <sys/param.h>
 
 #include "client/base/log.h"
@@ -83,10 +82,9 @@ static void watch_lease(struct sherd_heartbeat *h)
 /* The server stops as it does for its operator. */
 static void leave_cluster(struct sherd_heartbeat *h)
 {
-    atomic_store(&h->signals->is_removed, true);
     log_warn("this node was removed from the cluster, so its server stops; its state_dir is "
              "not needed any more");
-    (void)raise(SIGTERM);
+    atomic_store(&h->signals->is_removed, true);
 }
 
 static void on_reported(void *context, const struct sherd_answer *answer)
