@@ -8,6 +8,7 @@
 struct http_shared {
     struct http_transactions *transactions;
     _Atomic unsigned transfers, streams; /* of large values, and of changes */
+    _Atomic unsigned calls;              /* admin/call.h */
 };
 
 struct http_server {

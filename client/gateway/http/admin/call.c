@@ -1,0 +1,45 @@
+#include "client/gateway/http/admin/call.h"
+
+enum { CALLS_MAX = 16 };
+
+static void run_work(struct http_helper *h, struct sherd_client *client)
+{
+    struct http_call *call = (struct http_call *)h;
+
+    call->outcome = call->work(call, client);
+}
+
+static void on_news(struct http_helper *h, bool has_ended)
+{
+    struct http_call *call = (struct http_call *)h;
+
+    if (!has_ended) return;
+    atomic_fetch_sub(&h->server->shared->calls, 1);
+    if (call->outcome == SHERD_OK) {
+        http_reply_json(call->request, MHD_HTTP_OK, call->json);
+    } else {
+        json_decref(call->json);
+        http_fail_outcome(call->request, call->outcome);
+    }
+}
+
+void http_call_start(struct http_request *r, struct http_call *call)
+{
+    if (!http_take_slot(&r->server->shared->calls, CALLS_MAX)) {
+        http_fail(r, MHD_HTTP_SERVICE_UNAVAILABLE, "BUSY",
+                  "the limit for questions about the cluster is %d at once", CALLS_MAX);
+        return;
+    }
+    call->request = r;
+    call->outcome = SHERD_NO_CLUSTER;
+    call->helper.options = r->server->gateway->cluster;
+    if (call->timeout_ms != 0) call->helper.options.timeout_ms = call->timeout_ms;
+    call->helper.work = run_work;
+    call->helper.on_news = on_news;
+    if (http_helper_start(r->server, &call->helper) == 0) {
+        http_request_wait(r);
+        return;
+    }
+    atomic_fetch_sub(&r->server->shared->calls, 1);
+    http_fail_outcome(r, SHERD_NO_MEMORY);
+}
