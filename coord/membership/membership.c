@@ -173,6 +173,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     member->is_serving = r->is_serving;
     member->pressed_tiers = r->pressed_tiers;
     member->configured = r->configured;
+    member->strain = r->strain;
     if (member->full_ms >= m->config.vacate_after_ms)
         member->shunned_until_ms = now_ms + SHUNNED_TIMES * (uint64_t)m->config.vacate_after_ms;
     if (!r->is_full) member->full_ms = 0;
