@@ -79,6 +79,7 @@ enum cli_option {
     CLI_TABLES,
     CLI_METRICS,
     CLI_INTERVAL,
+    CLI_LAST,
     CLI_QUOTA,
     CLI_ETCD,
     CLI_ETCD_URLS,
@@ -123,7 +124,7 @@ struct cli_options {
     const char *etcd_urls, *engine, *ordered, *delimiter; /* NULL: not given */
     bool secure, yes, tables, metrics, etcd;
     uint64_t timeout_ms; /* 0: not given */
-    uint64_t ttl_ms, limit, wait_s, default_ttl_s, interval_ms;
+    uint64_t ttl_ms, limit, wait_s, default_ttl_s, interval_ms, last_ms;
     uint64_t node, nodes, base_port, zones, min_shards;
     uint64_t max_memory_bytes, recovery_rate_bytes, scrub_rate_bytes, max_value_bytes;
     uint64_t max_disk_bytes, quota_bytes;

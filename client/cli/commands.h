@@ -39,6 +39,8 @@ extern const struct cli_command cli_user_token;
 extern const struct cli_command cli_user_add, cli_user_rotate, cli_user_revoke, cli_user_list;
 /* status.c, top.c, du.c, recover.c */
 extern const struct cli_command cli_status, cli_top, cli_du, cli_recover;
+/* context.c */
+extern const struct cli_command cli_context;
 /* keeper.c */
 extern const struct cli_command cli_keeper_migrate;
 /* node.c */

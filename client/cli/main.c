@@ -67,6 +67,7 @@ static const struct cli_command *const commands[] = {
     &cli_restore,
     &cli_status,
     &cli_top,
+    &cli_context,
     &cli_du,
     &cli_recover,
     &cli_explain,

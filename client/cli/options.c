@@ -130,6 +130,8 @@ static const struct row {
                     "only check the archive; this needs no cluster"},
     [CLI_ROLE] = {"role", TEXT, FIELD(role), 0, 0, "ROLE", "reader, writer, gateway, admin or node"},
     [CLI_S3] = {"s3", FLAG, FIELD(s3), 0, 0, "", "make an S3 access key and secret, and print them"},
+    [CLI_LAST] = {"last", SECONDS, FIELD(last_ms), 0, 86400, "TIME",
+                  "also the history of the last 1h, or so many seconds; at most 24h"},
     [CLI_INTERVAL] = {"interval", SECONDS, FIELD(interval_ms), 0, 3600, "TIME",
                       "between two snapshots, such as 500ms or 5s (default: 2s)"},
     [CLI_TABLES] = {"tables", FLAG, FIELD(tables), 0, 0, "",

@@ -239,7 +239,7 @@ struct sherd_answer {
     uint8_t slot; /* as the request said */
     uint8_t reason;
     uint32_t epoch;           /* the node's epoch of the partition; to a HEARTBEAT: a map version,
-                                 or 0 (sherd_newcomer_replaced_in) */
+                                 or 0 (sherd_newcomer_replaced_in); PONG: busy_percent (strain.h) */
     uint64_t map_version;     /* STALE, PROMISED, PONG, SEALED: the newest map the node has */
     struct sherd_ballot max;  /* NACK: the highest ballot promised, held or refused; PROMISED: up to
                                  its epoch, and its clock, tombstones may have been forgotten */

@@ -29,6 +29,7 @@ struct sherd_signals {
     _Atomic bool is_serving;       /* clients read or write (server/upkeep/load.h) */
     _Atomic bool is_tight;         /* the process is near `max_memory` */
     _Atomic uint8_t pressed_tiers; /* server/node/pressure.h */
+    _Atomic uint8_t busy_percent, full_percent; /* coord/base/strain.h */
     /* The settings in force, and the share of `max_memory` that repairs may take. */
     _Atomic uint64_t recovery_rate_bytes, scrub_rate_bytes, spare_bytes;
 

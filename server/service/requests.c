@@ -52,7 +52,9 @@ static void on_ping(struct sherd_requests *q, const struct sherd_request *r,
                     struct sherd_router_reply *reply)
 {
     uint8_t body[SHERD_PONG_BODY_BYTES];
-    struct sherd_answer a = {.kind = SHERD_PONG, .body = sherd_pong_body(q->clock->wall_ms, body)};
+    struct sherd_answer a = {.kind = SHERD_PONG,
+                             .epoch = atomic_load(&q->signals->busy_percent),
+                             .body = sherd_pong_body(q->clock->wall_ms, body)};
 
     sherd_replies_add(q->replies, r, &a, NULL, reply);
 }
@@ -115,6 +117,25 @@ static bool is_answer_dropped(struct sherd_requests *q, const struct sherd_reque
     if (r->id != 0 && reply->buffer.size <= SHERD_ANSWERS_BYTES_MAX) return false;
     q->counters->answers_dropped++;
     return true;
+}
+
+static void on_context(struct sherd_requests *q, const struct sherd_request *r,
+                       struct sherd_router_reply *reply)
+{
+    struct sherd_bytes_reader in = sherd_bytes_read(r->body);
+    struct sherd_answer a = {.kind = SHERD_RESULT};
+
+    if (is_answer_dropped(q, r, reply)) return;
+
+    char *text = sherd_context_text(q->stats->context, sherd_bytes_take_u64(&in));
+
+    if (!text) {
+        q->counters->no_memory++;
+        return;
+    }
+    a.body = (struct sherd_bytes){text, strlen(text)};
+    sherd_replies_add(q->replies, r, &a, NULL, reply);
+    free(text);
 }
 
 static void on_get_users(struct sherd_requests *q, const struct sherd_request *r,
@@ -216,6 +237,10 @@ static void on_node_request(struct sherd_requests *q, const struct sherd_request
     case SHERD_STATS: on_stats(q, r, rights, reply); return;
     case SHERD_LIST_ORDERED: on_list_ordered(q, r, rights, reply); return;
     case SHERD_GET_USERS: on_get_users(q, r, rights, reply); return;
+    case SHERD_CONTEXT:
+        if (r->body.size != sizeof(uint64_t) || !q->stats->context) break;
+        on_context(q, r, reply);
+        return;
     case SHERD_PAUSE:
         sherd_backups_serve(q->keys->backups, r, q->partitions, q->clock->now_ms, q->replies,
                             reply);

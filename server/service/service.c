@@ -75,6 +75,7 @@ struct sherd_service {
     struct sherd_replies replies;
     struct sherd_listing listing;
     struct sherd_activity activity;
+    struct sherd_context context;
     struct sherd_node_stats stats;
     struct sherd_contention contention;
     struct sherd_key_requests keys;
@@ -99,6 +100,7 @@ struct sherd_service {
     size_t reply_bytes;     /* of those that go through TCP */
     uint64_t turn_bytes_in; /* the counter `bytes_in` when this turn began */
     uint64_t sync_us;       /* what the last one's sync took */
+    uint64_t turns_us;      /* what all turns have taken */
     struct sherd_turn_limit turn_limit;
 };
 
@@ -210,6 +212,7 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
         .budget = &s->budget,
         .scrub = &s->scrub,
         .settings = &s->tuning.settings,
+        .context = &s->context,
         .activity = &s->activity,
         .counters = &s->node.counters,
     };
@@ -327,6 +330,8 @@ int sherd_service_open(const struct sherd_conf *conf, struct sherd_access *acces
     s->signals = signals;
     s->epoll = -1;
     sherd_local_node_init(&s->node, conf, incarnation, signals);
+    s->context.host.root = "";
+    s->context.host.folder = conf->has_state_dir ? conf->state_dir : NULL;
     init_upkeep(s, signals);
     init_requests(s, conf, progress, signals);
     init_mirror(s);
@@ -599,12 +604,30 @@ static void end_replies(struct sherd_service *s, bool sure)
     s->reply_count = s->reply_bytes = 0;
 }
 
+static void sample_context(struct sherd_service *s)
+{
+    const struct sherd_service_reading reading = {
+        .now_us = s->node.clock.now_us,
+        .wall_ms = s->node.clock.wall_ms,
+        .turns_us = s->turns_us,
+        .requests = s->node.counters.requests,
+        .full_percent = sherd_node_stats_full_percent(&s->stats),
+    };
+    struct sherd_strain strain;
+
+    sherd_context_sample(&s->context, &reading);
+    strain = sherd_context_strain(&s->context);
+    atomic_store(&s->signals->busy_percent, strain.busy_percent);
+    atomic_store(&s->signals->full_percent, strain.full_percent);
+}
+
 static void tick(struct sherd_service *s)
 {
     if (s->node.clock.now_ms < s->tick_ms) return;
     s->tick_ms = s->node.clock.now_ms + SHERD_TICK_MS;
     atomic_fetch_add(&s->signals->ticks, 1);
     atomic_store(&s->signals->is_serving, sherd_load_is_busy(&s->load, s->node.clock.now_ms));
+    if (sherd_context_is_due(&s->context, s->node.clock.now_us)) sample_context(s);
     if (sherd_bulletin_is_wanted(&s->signals->stats))
         sherd_bulletin_post(&s->signals->stats,
                             sherd_node_stats_json(&s->stats, &sherd_all_rights));
@@ -693,6 +716,7 @@ static int turn(struct sherd_service *s)
     if (sherd_address_follow(&s->follower, s->node.clock.now_ms)) s->tcp.may_have_messages = true;
     /* After the answers, and faster than values come. */
     sherd_prefault_step(&s->budget.prefault, PREFAULT_BYTES_MIN + 2 * turn_bytes(s));
+    s->turns_us += sherd_clock_now_us() - s->node.clock.now_us;
     return tcp + local;
 }
 

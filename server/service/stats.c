@@ -97,6 +97,26 @@ static json_t *cache_bytes(const struct sherd_node_stats *s, const struct sherd_
     return number(sherd_namespace_stats_cache_bytes(s->partitions, s->stores, store));
 }
 
+static uint8_t full_percent(const struct sherd_node_stats *s, const struct sherd_store *store)
+{
+    uint64_t cached = sherd_namespace_stats_cache_bytes(s->partitions, s->stores, store);
+    struct sherd_store_stats stats;
+
+    store->ops->stats(store, &stats);
+
+    double kept = (double)(stats.bytes - MIN(stats.bytes, cached));
+
+    return (uint8_t)MIN(100 * kept / (double)MAX(stats.bytes_soft_max, 1), 100);
+}
+
+uint8_t sherd_node_stats_full_percent(const struct sherd_node_stats *s)
+{
+    uint8_t of_main = full_percent(s, s->stores->main);
+    uint8_t of_memory = s->stores->tiers.is_used ? full_percent(s, s->stores->tiers.memory) : 0;
+
+    return MAX(of_main, of_memory);
+}
+
 /* NULL unless the node keeps some namespaces in memory beside its disk. */
 static json_t *memory_tier_json(const struct sherd_node_stats *s)
 {
@@ -322,6 +342,7 @@ char *sherd_node_stats_json(const struct sherd_node_stats *s, const struct sherd
     json_object_set_new(out, "recovery", recovery_json(s));
     json_object_set_new(out, "scrub", scrub_json(s));
     if (s->settings) json_object_set_new(out, "settings", sherd_effective_json(s->settings));
+    if (s->context) json_object_set_new(out, "context", sherd_context_now_json(s->context));
     json_object_set_new(out, "unreached", unreached_json(s));
     json_object_set_new(out, "namespaces",
                         sherd_namespace_stats_json(s->partitions, s->stores, rights));

@@ -9,6 +9,7 @@
 #include "server/access/rights.h"
 #include "server/common/progress.h"
 #include "server/common/signals.h"
+#include "server/context/context.h"
 #include "server/node/counters.h"
 #include "server/node/local_clock.h"
 #include "server/node/metadata.h"
@@ -34,11 +35,15 @@ struct sherd_node_stats {
     const struct sherd_budget *budget;
     const struct sherd_scrub *scrub;
     const struct sherd_effective *settings; /* may be NULL */
+    const struct sherd_context *context;    /* likewise */
     const struct sherd_activity *activity;
     const struct sherd_counters *counters;
 };
 
 /* JSON text, for free(); NULL: no memory. It names only keys that `rights` may see. */
 char *sherd_node_stats_json(const struct sherd_node_stats *s, const struct sherd_rights *rights);
+
+/* How full the fuller tier is, without what caches can give back. */
+uint8_t sherd_node_stats_full_percent(const struct sherd_node_stats *s);
 
 #endif

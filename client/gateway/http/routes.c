@@ -59,6 +59,8 @@ static const struct route {
      SCOPE_ROLE, SHERD_ROLE_READER, "get_stats"},
     {"GET",    "/nodes",                "",                    &http_get_nodes,
      SCOPE_ROLE, SHERD_ROLE_ADMIN, "get_nodes"},
+    {"GET",    "/context",              "node last",           &http_get_context,
+     SCOPE_ROLE, SHERD_ROLE_READER, "get_context"},
     {"GET",    "/health",               "",                    &http_get_health,
      SCOPE_PUBLIC, SHERD_ROLE_NONE, "get_health"},
     {"GET",    "/openapi.json",         "",                    &http_get_openapi,
