@@ -46,7 +46,8 @@ static void forget_session(struct sherd_peers *ps, struct sherd_peer *p)
     p->ping_count = 0;
     p->unanswered = 0;
     p->answered_bytes = p->sent_bytes;
-    p->late = p->straggling = p->slow = p->overdue = false;
+    p->late = p->straggling = p->slow = p->overdue = p->is_busy = false;
+    p->busy_percent = 0;
     p->peak_us = p->least_us = 0;
     p->wave = (struct sherd_wave){0};
     sherd_outbox_reset(&p->outbox);
@@ -302,6 +303,7 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
         break;
     }
     if (is_refused) return;
+    p->busy_percent = (uint8_t)(a->epoch < 100 ? a->epoch : 100);
     p->refusal.cause = SHERD_REFUSAL_NONE;
     if (p->state == SHERD_PEER_GREETING) {
         p->state = SHERD_PEER_READY;

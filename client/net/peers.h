@@ -86,6 +86,8 @@ struct sherd_peer {
     uint64_t least_us; /* ... and this session's shortest, in real time; 0: there was none */
     bool slow;         /* takes much longer than most: read from the others, as long as they can */
     bool overdue;      /* made a read hedge, and may be slow: its next PONG tells */
+    uint8_t busy_percent; /* as its last PONG said (coord/base/strain.h) */
+    bool is_busy;         /* much more than most, so reads prefer the others */
 };
 
 struct sherd_peer_handlers {
@@ -225,6 +227,6 @@ int sherd_peers_wait(struct sherd_peers *ps, uint64_t wait_us);
 /* Of peers_judge.c, for peers.c. */
 void sherd_peer_note_pong(struct sherd_peers *ps, struct sherd_peer *p,
                           const struct sherd_ping *answered);
-void sherd_peers_judge(struct sherd_peers *ps); /* sets `late` and `slow` of all */
+void sherd_peers_judge(struct sherd_peers *ps); /* sets `late`, `slow` and `is_busy` of all */
 
 #endif

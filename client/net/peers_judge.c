@@ -2,11 +2,15 @@
  * waited for. */
 #include "client/net/peers.h"
 
+#include "coord/base/strain.h"
+
 enum {
     PEAK_PARTS = 4,  /* what the next round trip takes off the longest */
     SLOW_US = 20000, /* slow is who takes longer, ... */
     SLOW_TIMES = 4,  /* ... and so many times as long as most of the others */
     LOADED_NODES = 3,
+    BUSY_LEAD = 30,  /* points by which a busy node is above most of the others */
+    BUSY_SLACK = 15, /* points by which both bounds are lower for one that is avoided already */
 };
 
 /* Bad news is believed at once, good news slowly, as in Finagle's balancer "Peak EWMA". A greeting
@@ -33,6 +37,11 @@ void sherd_peer_note_pong(struct sherd_peers *ps, struct sherd_peer *p,
     p->overdue = false;
 }
 
+static bool is_ready_node(const struct sherd_peer *p)
+{
+    return p->state == SHERD_PEER_READY && p->node != SHERD_KEEPER && p->node != SHERD_NO_PEER_NODE;
+}
+
 /* When all nodes have much to do, none of them is slow. */
 static bool is_slow(const struct sherd_peers *ps, const struct sherd_peer *p)
 {
@@ -41,13 +50,27 @@ static bool is_slow(const struct sherd_peers *ps, const struct sherd_peer *p)
     if (p->peak_us <= SLOW_US) return false;
     for (size_t i = 0; i < ps->count; i++) {
         const struct sherd_peer *other = ps->list[i];
-        if (other == p || other->state != SHERD_PEER_READY || other->node == SHERD_KEEPER ||
-            other->node == SHERD_NO_PEER_NODE)
-            continue;
+        if (other == p || !is_ready_node(other)) continue;
         others++;
         faster += other->peak_us * SLOW_TIMES < p->peak_us;
     }
     return faster * 2 > others;
+}
+
+/* Likewise, reads gain nothing by turning from one busy node to others. */
+static bool is_busy(const struct sherd_peers *ps, const struct sherd_peer *p)
+{
+    int percent = p->busy_percent + (p->is_busy ? BUSY_SLACK : 0);
+    size_t others = 0, calmer = 0;
+
+    if (percent < SHERD_BUSY_PERCENT) return false;
+    for (size_t i = 0; i < ps->count; i++) {
+        const struct sherd_peer *other = ps->list[i];
+        if (other == p || !is_ready_node(other)) continue;
+        others++;
+        calmer += other->busy_percent + BUSY_LEAD <= percent;
+    }
+    return calmer * 2 > others;
 }
 
 static void note_wait(const struct sherd_peers *ps, struct sherd_peer *p)
@@ -67,8 +90,10 @@ void sherd_peers_judge(struct sherd_peers *ps)
      * were before. */
     for (size_t i = 0; i < ps->count; i++)
         note_wait(ps, ps->list[i]);
-    for (size_t i = 0; i < ps->count; i++)
+    for (size_t i = 0; i < ps->count; i++) {
         ps->list[i]->slow = is_slow(ps, ps->list[i]);
+        ps->list[i]->is_busy = is_busy(ps, ps->list[i]);
+    }
 }
 
 static bool is_reachable_node(const struct sherd_peer *p)

@@ -130,6 +130,8 @@ static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)
     h->sealed->report.is_serving = atomic_load(&h->signals->is_serving);
     h->sealed->report.is_full = t->now_ms < atomic_load(&h->signals->full_until_ms);
     h->sealed->report.pressed_tiers = atomic_load(&h->signals->pressed_tiers);
+    h->sealed->report.strain.busy_percent = atomic_load(&h->signals->busy_percent);
+    h->sealed->report.strain.full_percent = atomic_load(&h->signals->full_percent);
     r.body.data = body;
     r.body.size = sherd_report_encode(&h->sealed->report, body, sizeof(body));
     h->sent_ms = t->now_ms;

@@ -72,7 +72,7 @@ static bool are_all_well(const struct sherd_env_builder *b)
     for (uint16_t node = 0; node < b->current->map->node_count; node++) {
         const struct sherd_peer *peer = sherd_peers_of(b->peers, node);
         if (!sherd_map_counts_node(b->current->map, node)) continue;
-        if (!sherd_peer_is_reachable(peer, false) || peer->slow || peer->overdue ||
+        if (!sherd_peer_is_reachable(peer, false) || peer->slow || peer->overdue || peer->is_busy ||
             peer->incarnation != b->current->map->nodes[node].incarnation)
             return false;
     }
@@ -86,12 +86,12 @@ void sherd_env_builder_stay_away(struct sherd_env_builder *b, struct sherd_ballo
     sherd_met_stay_away(&b->met, id, b->peers->now_us, next_random(b));
 }
 
-/* Returns the slots that are overdue. */
+/* Returns the slots that reads had better avoid, since their nodes are overdue or busy. */
 static uint32_t look_at_each(const struct sherd_env_builder *b, const struct sherd_map *map,
                              const struct sherd_partition *p, bool stragglers_too,
                              struct sherd_env *env)
 {
-    uint32_t overdue = 0;
+    uint32_t avoided = 0;
 
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
@@ -101,9 +101,9 @@ static uint32_t look_at_each(const struct sherd_env_builder *b, const struct she
             continue;
         env->reachable |= sherd_slot(slot);
         if (peer->slow) env->slow |= sherd_slot(slot);
-        if (peer->overdue) overdue |= sherd_slot(slot);
+        if (peer->overdue || peer->is_busy) avoided |= sherd_slot(slot);
     }
-    return overdue;
+    return avoided;
 }
 
 /* Sets which slots of the key's partition can be reached, which are slow, and which late. */
@@ -113,16 +113,16 @@ static void look_at_nodes(const struct sherd_env_builder *b, const struct sherd_
     const struct sherd_map *map = map_of_step(b, op);
     const struct sherd_partition *p =
         map == op->map ? op->partition : sherd_map_find(map, op->key, op->key_hash);
-    uint32_t overdue = 0, prompt;
+    uint32_t avoided = 0, prompt;
 
     if (b->are_all_well && map == b->current->map)
         env->reachable = sherd_partition_holders(p);
     else
-        overdue = look_at_each(b, map, p, counts_stragglers(op), env);
-    prompt = env->reachable & ~env->slow & ~overdue;
+        avoided = look_at_each(b, map, p, counts_stragglers(op), env);
+    prompt = env->reachable & ~env->slow & ~avoided;
     if (op->phase == SHERD_PHASE_IDLE && op->goal != SHERD_GOAL_SET && shares_messages(b, op))
         env->favoured = sherd_reader_favoured(p, prompt, first_node(b, map));
-    else if (overdue != 0) /* of a cache too: at worst a round trip more, for shed parity */
+    else if (avoided != 0) /* of a cache too: at worst a round trip more, for shed parity */
         env->favoured = prompt;
 }
 

@@ -41,6 +41,7 @@ TABLE = {
         ("POST", "/transaction/rollback?transaction_id=ID", None, READERS | TENANT)],
     "getStats": [("GET", "/stats", None, USERS)],
     "getNodes": [("GET", "/nodes", None, ADMINS)],
+    "getContext": [("GET", "/context?last=60", None, USERS)],
     "getHealth": [("GET", "/health", None, ANYBODY)],
     "getOpenApi": [("GET", "/openapi.json", None, ANYBODY)],
 }

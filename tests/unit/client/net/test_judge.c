@@ -68,6 +68,40 @@ static void slow_is_more_than_20_ms_and_four_times_as_long(void **state)
     assert_int_equal(slow_ones(NODES, 10000, 1, 40001), 1);
 }
 
+static void busy_is_who_is_far_above_most_until_it_has_calmed_down(void **state)
+{
+    static const struct {
+        uint8_t own, others;
+        bool is_busy;
+    } steps[] = {
+        {74,  0,   false},
+        {75,  0,   true },
+        {60,  0,   true },
+        {59,  0,   false},
+        {70,  0,   false},
+        {100, 71,  false},
+        {100, 70,  true },
+        {100, 85,  true },
+        {100, 86,  false},
+        {100, 100, false}
+    };
+    struct sherd_peer peers[NODES], *list[NODES];
+    struct sherd_peers ps = {.list = list, .count = NODES};
+
+    (void)state;
+    for (int i = 0; i < NODES; i++) {
+        peers[i] = (struct sherd_peer){.node = i, .state = SHERD_PEER_READY};
+        list[i] = &peers[i];
+    }
+    for (size_t s = 0; s < sizeof(steps) / sizeof(*steps); s++) {
+        for (int i = 0; i < NODES; i++)
+            peers[i].busy_percent = i == 2 ? steps[s].own : steps[s].others;
+        sherd_peers_judge(&ps);
+        for (int i = 0; i < NODES; i++)
+            assert_int_equal(peers[i].is_busy, i == 2 && steps[s].is_busy);
+    }
+}
+
 /* Else it would be asked first again until the next tick. */
 static void who_was_overdue_for_long_is_judged_at_once(void **state)
 {
@@ -166,6 +200,7 @@ int main(void)
         cmocka_unit_test(who_still_answers_is_late_only_after_twice_as_long),
         cmocka_unit_test(slow_is_who_takes_longer_than_most_wherever_it_is_listed),
         cmocka_unit_test(slow_is_more_than_20_ms_and_four_times_as_long),
+        cmocka_unit_test(busy_is_who_is_far_above_most_until_it_has_calmed_down),
         cmocka_unit_test(who_was_overdue_for_long_is_judged_at_once),
         ON_CLUSTER(what_came_during_a_pause_took_no_time),
         ON_CLUSTER(who_was_silent_during_a_pause_is_blamed_for_a_little_of_it),
