@@ -17,7 +17,7 @@ static bool is_change(const struct sherd_question *q)
 {
     return q->kind == SHERD_NAMESPACE || q->kind == SHERD_ACCEPT_LOSS ||
            q->kind == SHERD_CONFIGURE || q->kind == SHERD_MIGRATE || q->kind == SHERD_REBALANCE ||
-           q->kind == SHERD_NODE;
+           q->kind == SHERD_NODE || q->kind == SHERD_POOL;
 }
 
 /* A keeper that fails has a successor, which is asked if the request does no harm twice. */

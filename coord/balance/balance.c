@@ -8,6 +8,7 @@ enum {
     SLOT = SHERD_SHARE_SLOT,
     ROUNDING = SLOT / 256, /* a share this close to a whole number is that number */
     SLACK_PERCENT = 3,     /* of a node's share of all namespaces */
+    RANDOM_SLACK = 4,      /* random placement may miss a share by one part in so many */
     EXCESS_BITS = 40,      /* an excess fits in so many */
 };
 
@@ -19,8 +20,8 @@ struct search {
     const struct sherd_map *map;
     uint8_t *rows; /* the holders of each partition, `stride` bytes apart */
     size_t stride;
-    struct sherd_sharers sharers;
-    bool takes[SHERD_NODES_MAX]; /* may be a target */
+    const bool *usable;
+    bool present[SHERD_NODES_MAX]; /* usable, or holds a slot */
     enum overall overall;
     const struct sherd_namespace *fresh; /* is being created, so its slots have no voters yet */
     int64_t excess[SHERD_NODES_MAX];     /* slots held minus shares, over all namespaces */
@@ -29,6 +30,9 @@ struct search {
     /* The namespace at hand. */
     const struct sherd_namespace *ns;
     uint8_t n;
+    bool is_random; /* the policy of its pool */
+    struct sherd_sharers sharers;
+    bool takes[SHERD_NODES_MAX]; /* may be a target */
     uint32_t shares[SHERD_NODES_MAX];
     int32_t held[SHERD_NODES_MAX];
     int32_t data_bias[SHERD_NODES_MAX]; /* above 0: more than k in n of its slots are data */
@@ -82,11 +86,21 @@ static void count_slot(struct search *s, uint16_t node, uint8_t slot, int32_t ch
     s->data_bias[node] += change * (slot < s->ns->k ? s->ns->m : -s->ns->k);
 }
 
+static void turn_to_pool(struct search *s, uint8_t pool)
+{
+    s->is_random = s->map->pools.list[pool].policy == SHERD_POLICY_RANDOM;
+    sherd_sharers_weigh(&s->sharers, s->map, pool, s->present);
+    for (uint16_t i = 0; i < s->map->node_count; i++)
+        s->takes[i] = s->usable[i] && s->sharers.weight[i] != 0;
+}
+
 static void turn_to(struct search *s, const struct sherd_namespace *ns)
 {
     uint8_t n = (uint8_t)(ns->k + ns->m);
+    bool is_other_pool = !s->ns || ns->pool != s->ns->pool;
 
-    if (!s->ns || n != s->n || ns->partitions != s->ns->partitions)
+    if (is_other_pool) turn_to_pool(s, ns->pool);
+    if (is_other_pool || n != s->n || ns->partitions != s->ns->partitions)
         sherd_shares_of(&s->sharers, ns->partitions, n, s->shares);
     s->ns = ns;
     s->n = n;
@@ -101,7 +115,7 @@ static void turn_to(struct search *s, const struct sherd_namespace *ns)
 }
 
 /* Adds up what `visit` returns for each namespace. Those of one width follow each other, because
- * they have the same shares. */
+ * within a pool they have the same shares. */
 static uint32_t for_each_namespace(struct search *s, uint32_t (*visit)(struct search *))
 {
     const struct sherd_namespaces *all = &s->map->namespaces;
@@ -126,11 +140,12 @@ static uint32_t add_to_totals(struct search *s)
 }
 
 /* How unwelcome the node's `nth` slot of this namespace is: negative up to its share rounded down,
- * positive beyond its share rounded up, and 0 for the one in between. */
+ * positive beyond its share rounded up, and 0 for those in between. */
 static int32_t level(const struct search *s, uint16_t node, int32_t nth)
 {
-    int32_t least = (int32_t)((s->shares[node] + ROUNDING) / SLOT);
-    int32_t most = (int32_t)((s->shares[node] + SLOT - ROUNDING - 1) / SLOT);
+    uint32_t play = s->is_random ? s->shares[node] / RANDOM_SLACK : 0;
+    int32_t least = (int32_t)((s->shares[node] - play + ROUNDING) / SLOT);
+    int32_t most = (int32_t)((s->shares[node] + play + SLOT - ROUNDING - 1) / SLOT);
 
     if (nth > most) return nth - most;
     return nth > least ? 0 : nth - least - 1;
@@ -156,7 +171,8 @@ static bool improves(const struct search *s, uint16_t from, uint16_t to)
     int64_t over = s->excess[from], under = -s->excess[to];
 
     if (gain != 0) return gain > 0;
-    if (s->overall == OVERALL_IGNORED || over + under <= SLOT + ROUNDING) return false;
+    if (s->is_random || s->overall == OVERALL_IGNORED || over + under <= SLOT + ROUNDING)
+        return false;
     if (s->overall == OVERALL_EXACT) return true;
     return over > 0 && under > 0 && (over >= slack(s, from) || under >= slack(s, to));
 }
@@ -367,13 +383,11 @@ static uint32_t even_out(struct search *s)
 static void begin(struct search *s, const bool *usable)
 {
     const struct sherd_map *map = s->map;
-    bool present[SHERD_NODES_MAX];
 
-    memcpy(present, usable, map->node_count * sizeof(*usable));
-    sherd_placement_add_holders(map, present);
-    sherd_sharers_init(&s->sharers, map, present);
-    for (uint16_t i = 0; i < map->node_count; i++)
-        s->takes[i] = usable[i] && s->sharers.weight[i] != 0;
+    s->usable = usable;
+    memcpy(s->present, usable, map->node_count * sizeof(*usable));
+    sherd_placement_add_holders(map, s->present);
+    sherd_sharers_init(&s->sharers, map, s->present);
     for_each_namespace(s, add_to_totals);
 }
 

@@ -20,6 +20,9 @@ static uint32_t count_partition(const struct sherd_balance *plan, const struct s
     uint32_t under_way = p->move.incarnation != 0 ? sherd_slot(p->move.slot) : 0;
 
     if (p->lost) return 0;
+
+    uint8_t pool = sherd_namespaces_of_partition(&map->namespaces, index)->pool;
+
     out->moving += under_way != 0;
     out->unsettled += !sherd_partition_is_clean(p);
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
@@ -28,7 +31,7 @@ static uint32_t count_partition(const struct sherd_balance *plan, const struct s
         if (sherd_slots_has(plan->moving[index], slot))
             out->blocked += !alive[plan->node[index][slot]] || !are_holders_alive(p, alive);
         else if (!sherd_slots_has(under_way, slot))
-            out->stranded += !sherd_placement_is_open(&map->nodes[p->node[slot]]);
+            out->stranded += !sherd_placement_takes(map, pool, p->node[slot]);
     }
     return sherd_slots_count(plan->moving[index]) + (under_way != 0 ? 1u : 0u);
 }

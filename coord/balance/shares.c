@@ -24,7 +24,29 @@ void sherd_sharers_init(struct sherd_sharers *sharers, const struct sherd_map *m
             zone++;
         if (zone == sharers->zone_count) first[sharers->zone_count++] = i;
         sharers->zone[i] = (uint8_t)zone;
-        sharers->weight[i] = present[i] && sherd_placement_is_open(node) ? node->weight : 0;
+    }
+    sherd_sharers_weigh(sharers, map, 0, present);
+}
+
+void sherd_sharers_weigh(struct sherd_sharers *sharers, const struct sherd_map *map, uint8_t pool,
+                         const bool *present)
+{
+    const uint8_t *relief = map->pools.list[pool].relief;
+    uint32_t heaviest = 1;
+    bool is_any_relieved = false;
+
+    for (uint16_t i = 0; i < map->node_count; i++) {
+        bool takes = present[i] && sherd_placement_takes(map, pool, i);
+
+        sharers->weight[i] = takes ? map->nodes[i].weight : 0;
+        if (sharers->weight[i] > heaviest) heaviest = sharers->weight[i];
+        is_any_relieved |= takes && relief[i] != 0;
+    }
+    for (uint16_t i = 0; is_any_relieved && i < map->node_count; i++) {
+        uint32_t scaled = sharers->weight[i] * (UINT16_MAX / heaviest);
+        uint32_t left = scaled * (uint32_t)(SHERD_RELIEF_MAX - relief[i]) / SHERD_RELIEF_MAX;
+
+        sharers->weight[i] = (uint16_t)(left == 0 && scaled != 0 ? 1 : left);
     }
 }
 

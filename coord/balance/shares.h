@@ -17,9 +17,14 @@ struct sherd_sharers {
     uint8_t zone[SHERD_NODES_MAX];    /* zones are numbered from 0 */
 };
 
-/* Takes the nodes that are `present` and may hold slots. */
+/* Takes the nodes of the pool `default` that are `present` and may hold slots. */
 void sherd_sharers_init(struct sherd_sharers *sharers, const struct sherd_map *map,
                         const bool *present);
+
+/* Takes those of another pool in their place. Weights are lowered by the pool's relief, but never
+ * to 0: a relieved node still holds what no other can. */
+void sherd_sharers_weigh(struct sherd_sharers *sharers, const struct sherd_map *map, uint8_t pool,
+                         const bool *present);
 
 /* The share of each node in `partitions` partitions of `n` slots each. */
 void sherd_shares_of(const struct sherd_sharers *sharers, uint16_t partitions, uint8_t n,

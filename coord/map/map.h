@@ -15,6 +15,7 @@
 
 #include "coord/base/quorum.h"
 #include "coord/map/namespace.h"
+#include "coord/map/pool.h"
 #include "coord/map/settings.h"
 
 enum {
@@ -97,6 +98,7 @@ struct sherd_map {
     struct sherd_settings configured;  /* the shared settings of the server whose configuration
                                           changed them last */
     struct sherd_namespaces namespaces;
+    struct sherd_pools pools;
     struct sherd_node nodes[SHERD_NODES_MAX];
     struct sherd_partition partitions[]; /* partition_count of them */
 };

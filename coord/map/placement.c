@@ -2,9 +2,7 @@
 
 #include <string.h>
 
-#include "coord/base/assert.h"
-
-enum { FRACTION_BITS = 32, MANTISSA_BITS = 31 };
+enum { FRACTION_BITS = 32, MANTISSA_BITS = 31, NEVER = UINT8_MAX };
 
 /* Finalizer of splitmix64 (Steele, Lea, Flood 2014): spreads neighbouring numbers over 64 bits. */
 static uint64_t mix(uint64_t x)
@@ -31,10 +29,10 @@ static uint64_t log2_fixed(uint64_t x)
     return log;
 }
 
-/* -log2 of a fraction drawn for (partition, node): exponentially distributed, above 0. */
-static uint64_t draw(uint16_t partition, uint16_t node)
+/* -log2 of a fraction drawn for (seed, node): exponentially distributed, above 0. */
+static uint64_t draw(uint32_t seed, uint16_t node)
 {
-    uint64_t hash = mix((uint64_t)partition << 16 | node);
+    uint64_t hash = mix((uint64_t)seed << 16 | node);
 
     return (UINT64_C(64) << FRACTION_BITS) - log2_fixed(hash | 1);
 }
@@ -64,8 +62,32 @@ static uint8_t crowd(const struct sherd_node *nodes, const uint16_t *taken, uint
     return count;
 }
 
+/* How unwelcome a node is in a partition, whatever its weight. */
+static uint8_t tier_of(const struct sherd_node *nodes, const uint16_t *taken, uint8_t n,
+                       uint16_t id)
+{
+    const struct sherd_node *node = &nodes[id];
+
+    if (node->weight == 0 || node->state == SHERD_NODE_REMOVED || holds(taken, n, id)) return NEVER;
+    return (uint8_t)(crowd(nodes, taken, n, node) +
+                     (node->state == SHERD_NODE_DRAINING ? SHERD_SLOTS_MAX : 0));
+}
+
+void sherd_placement_narrow(const struct sherd_node *nodes, uint16_t node_count, uint8_t n,
+                            const uint16_t *taken, bool *usable)
+{
+    uint8_t tiers[SHERD_NODES_MAX], best = NEVER - 1;
+
+    for (uint16_t i = 0; i < node_count; i++) {
+        tiers[i] = usable[i] ? tier_of(nodes, taken, n, i) : (uint8_t)NEVER;
+        if (tiers[i] < best) best = tiers[i];
+    }
+    for (uint16_t i = 0; i < node_count; i++)
+        usable[i] = tiers[i] == best;
+}
+
 uint16_t sherd_placement_replace(const struct sherd_node *nodes, uint16_t node_count,
-                                 const bool *usable, uint16_t partition, uint8_t n,
+                                 const bool *usable, uint32_t seed, uint8_t n,
                                  const uint16_t *taken)
 {
     uint16_t best = SHERD_NO_NODE;
@@ -73,12 +95,10 @@ uint16_t sherd_placement_replace(const struct sherd_node *nodes, uint16_t node_c
     uint64_t best_draw = 0;
 
     for (uint16_t i = 0; i < node_count; i++) {
-        if (!usable[i] || nodes[i].weight == 0 || holds(taken, n, i)) continue;
-        if (nodes[i].state == SHERD_NODE_REMOVED) continue;
+        uint8_t in_zone = usable[i] ? tier_of(nodes, taken, n, i) : (uint8_t)NEVER;
 
-        uint8_t in_zone = crowd(nodes, taken, n, &nodes[i]);
-        if (nodes[i].state == SHERD_NODE_DRAINING) in_zone += SHERD_SLOTS_MAX;
-        uint64_t drawn = draw(partition, i);
+        if (in_zone == NEVER) continue;
+        uint64_t drawn = draw(seed, i);
         /* weight / draw is higher, without dividing: 16 bits of weight, 39 of draw. */
         bool better =
             best == SHERD_NO_NODE || in_zone < best_crowd ||
@@ -89,24 +109,6 @@ uint16_t sherd_placement_replace(const struct sherd_node *nodes, uint16_t node_c
         best_draw = drawn;
     }
     return best;
-}
-
-uint8_t sherd_placement_choose(const struct sherd_node *nodes, uint16_t node_count,
-                               const bool *usable, uint16_t partition, uint8_t n,
-                               uint16_t slots[SHERD_SLOTS_MAX])
-{
-    uint8_t filled = 0;
-
-    SHERD_ASSERT(n <= SHERD_SLOTS_MAX);
-    for (size_t i = 0; i < SHERD_SLOTS_MAX; i++)
-        slots[i] = SHERD_NO_NODE;
-    while (filled < n) {
-        uint16_t node =
-            sherd_placement_replace(nodes, node_count, usable, partition, filled, slots);
-        if (node == SHERD_NO_NODE) break;
-        slots[filled++] = node;
-    }
-    return filled;
 }
 
 void sherd_placement_add_holders(const struct sherd_map *map, bool *nodes)

@@ -82,7 +82,8 @@ static bool must_cancel(const struct sherd_succession_env *env, uint16_t index)
     const struct sherd_partition *p = &m->map->partitions[index];
 
     return !is_whole(m, index) || is_any_voter(p, env->out, true) || env->out[p->move.target] ||
-           !sherd_placement_is_open(&m->map->nodes[p->move.target]) || has_target_failed(m, index);
+           !sherd_placement_takes_partition(m->map, index, p->move.target) ||
+           has_target_failed(m, index);
 }
 
 static bool are_all_here(const struct sherd_succession_env *env, const struct sherd_partition *p)
@@ -207,7 +208,7 @@ static bool pick_start(const struct sherd_succession_env *env, uint16_t index, c
         uint8_t slot = sherd_slots_first(rest);
         uint16_t from = p->node[slot], to = m->balance.node[index][slot];
 
-        if (!usable[to] || !sherd_placement_is_open(&m->map->nodes[to]) ||
+        if (!usable[to] || !sherd_placement_takes_partition(m->map, index, to) ||
             sherd_partition_slot_of(p, to) >= 0 || busy[from] >= most || busy[to] >= most)
             continue;
         busy[from]++;
@@ -250,6 +251,15 @@ static bool may_begin(const struct sherd_succession_env *env, const struct sherd
            (plan->may_clean || env->paced_urgent);
 }
 
+static void follow_loads(struct sherd_membership *m, const struct sherd_succession_env *env)
+{
+    if (!m->config.rebalances ||
+        !sherd_relief_step(&m->moves.relief, m->map, env->strains, env->alive, m->now_ms))
+        return;
+    m->config.republish = true;
+    m->moves.is_planned = false;
+}
+
 bool sherd_move_plan(struct sherd_membership *m, const struct sherd_succession_env *env,
                      struct sherd_move_plan *out)
 {
@@ -257,6 +267,7 @@ bool sherd_move_plan(struct sherd_membership *m, const struct sherd_succession_e
 
     memset(out->steps, SHERD_MOVE_WAIT, m->map->partition_count);
     out->may_clean = !is_repairing(m);
+    follow_loads(m, env);
 
     bool is_due = plan_ends(env, out, &is_any_frozen);
 

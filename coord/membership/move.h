@@ -36,7 +36,8 @@ struct sherd_move_plan {
         may_clean; /* no repair is under way, so scanned partitions can be closed in the same map */
 };
 
-/* Returns whether a new map is due for moves. */
+/* Returns whether a new map is due for moves. It may change the relief in m->map's pools, and then
+ * asks for that to be published. */
 bool sherd_move_plan(struct sherd_membership *m, const struct sherd_succession_env *env,
                      struct sherd_move_plan *out);
 

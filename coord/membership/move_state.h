@@ -4,6 +4,7 @@
 #ifndef SHERD_COORD_MEMBERSHIP_MOVE_STATE_H
 #define SHERD_COORD_MEMBERSHIP_MOVE_STATE_H
 
+#include "coord/balance/relief.h"
 #include "coord/map/map.h"
 
 struct sherd_backoff {
@@ -18,6 +19,7 @@ struct sherd_move_state {
     bool usable[SHERD_NODES_MAX]; /* ... with these targets */
     struct sherd_backoff partitions[SHERD_PARTITIONS];
     struct sherd_backoff targets[SHERD_NODES_MAX];
+    struct sherd_relief relief;
 };
 
 #endif

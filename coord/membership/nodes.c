@@ -23,6 +23,19 @@ unsigned sherd_map_count_nodes(const struct sherd_map *map)
     return count;
 }
 
+const struct sherd_namespace *sherd_map_widest_in_pool(const struct sherd_map *map, uint8_t pool)
+{
+    const struct sherd_namespaces *all = &map->namespaces;
+    const struct sherd_namespace *widest = NULL;
+
+    for (const struct sherd_namespace *ns = all->list; ns < all->list + all->count; ns++) {
+        if (ns->name[0] == '\0' || ns->strategy == SHERD_STRATEGY_RAFT || ns->pool != pool)
+            continue;
+        if (!widest || ns->k + ns->m > widest->k + widest->m) widest = ns;
+    }
+    return widest;
+}
+
 uint16_t sherd_map_node_at(const struct sherd_map *map, const char *endpoint)
 {
     for (uint16_t i = 0; i < map->node_count; i++)
@@ -165,32 +178,34 @@ static struct sherd_node_verdict judge_set(const struct sherd_node_change *c,
     return verdict(is_running ? SHERD_NODE_RUNNING : SHERD_NODE_ACCEPTED, c->node);
 }
 
-static bool takes_slots(const struct sherd_map *map, uint16_t node)
+/* How many nodes of the pool would take slots without this one. */
+static unsigned count_others(const struct sherd_map *map, uint8_t pool, uint16_t node)
 {
-    return sherd_map_counts_node(map, node) && map->nodes[node].state == SHERD_NODE_ACTIVE;
+    unsigned count = 0;
+
+    for (uint16_t i = 0; i < map->node_count; i++)
+        count +=
+            i != node && sherd_map_node_takes_slots(map, i) && sherd_pool_has(&map->pools, pool, i);
+    return count;
 }
 
 static struct sherd_node_verdict judge_leave(const struct sherd_map *map, uint16_t node)
 {
-    const struct sherd_namespaces *all = &map->namespaces;
     struct sherd_node_verdict v = verdict(SHERD_NODE_ACCEPTED, node);
-    uint64_t copies = sherd_map_setting(map, SHERD_SETTING_REPLICATION_FACTOR);
 
-    if (!takes_slots(map, node)) return v;
-    for (uint16_t i = 0; i < map->node_count; i++)
-        v.left += i != node && takes_slots(map, i);
-    for (const struct sherd_namespace *ns = all->list; ns < all->list + all->count; ns++) {
-        if (ns->name[0] == '\0' || ns->strategy == SHERD_STRATEGY_RAFT) continue;
-        if ((unsigned)ns->k + ns->m <= v.needed) continue;
-        v.needed = (unsigned)ns->k + ns->m;
-        v.ns = ns;
-    }
-    if (v.left < v.needed) {
+    if (!sherd_map_node_takes_slots(map, node)) return v;
+    for (uint8_t pool = 0; pool <= map->pools.last; pool++) {
+        v.ns = sherd_map_widest_in_pool(map, pool);
+        if (!v.ns || !sherd_pool_has(&map->pools, pool, node)) continue;
+        v.left = count_others(map, pool, node);
+        v.needed = (unsigned)v.ns->k + v.ns->m;
+        if (v.left >= v.needed) continue;
         v.refusal = SHERD_NODE_NEEDED;
-    } else if (v.left < copies) {
-        v.refusal = SHERD_NODE_REPLICATES;
-        v.needed = (unsigned)copies;
+        return v;
     }
+    v.left = count_others(map, 0, node);
+    v.needed = (unsigned)sherd_map_setting(map, SHERD_SETTING_REPLICATION_FACTOR);
+    if (v.left < v.needed) v.refusal = SHERD_NODE_REPLICATES;
     return v;
 }
 
@@ -217,6 +232,11 @@ static void clear(struct sherd_membership *m, uint16_t id, enum sherd_node_stand
 
     if (state == SHERD_NODE_REMOVED) memcpy(fresh.endpoint, node->endpoint, sizeof(fresh.endpoint));
     *node = fresh;
+    for (uint8_t pool = 0; pool <= m->map->pools.last; pool++) {
+        m->map->pools.list[pool].has[id] = false;
+        m->map->pools.list[pool].relief[id] = 0;
+        m->moves.relief.nodes[pool][id] = (struct sherd_relief_node){0};
+    }
     memset(&m->members[id], 0, sizeof(m->members[id]));
 }
 

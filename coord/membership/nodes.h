@@ -57,6 +57,15 @@ static inline bool sherd_map_counts_node(const struct sherd_map *map, uint16_t n
            (map->version == 0 || map->nodes[node].incarnation != 0);
 }
 
+/* Whether the node counts, and does not drain. */
+static inline bool sherd_map_node_takes_slots(const struct sherd_map *map, uint16_t node)
+{
+    return sherd_map_counts_node(map, node) && map->nodes[node].state == SHERD_NODE_ACTIVE;
+}
+
+/* The namespace of the pool whose code needs the most nodes. NULL: the pool holds none. */
+const struct sherd_namespace *sherd_map_widest_in_pool(const struct sherd_map *map, uint8_t pool);
+
 /* How many nodes count. */
 unsigned sherd_map_count_nodes(const struct sherd_map *map);
 

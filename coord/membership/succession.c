@@ -2,8 +2,8 @@
 
 #include <string.h>
 
+#include "coord/balance/policy.h"
 #include "coord/base/assert.h"
-#include "coord/map/placement.h"
 #include "coord/map/retained.h"
 #include "coord/map/survivors.h"
 #include "coord/membership/seal.h"
@@ -256,6 +256,7 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
         env->alive[i] = !env->out[i] && sherd_member_can_seal(&m->members[i], m->now_ms);
         env->awaited[i] = !env->alive[i] && !env->out[i] && !env->refuses[i];
         env->full[i] = m->members[i].is_full && m->members[i].full_ms >= m->config.vacate_after_ms;
+        env->strains[i] = m->members[i].strain;
         env->roomy[i] =
             env->alive[i] && !m->members[i].is_full && m->now_ms >= m->members[i].shunned_until_ms;
     }
@@ -370,6 +371,14 @@ static void return_slots(const struct sherd_succession_env *env, uint16_t index,
     }
 }
 
+static uint16_t find_spare(const struct sherd_succession_env *env, uint16_t index,
+                           const bool *usable, const uint16_t *taken)
+{
+    struct sherd_candidates from = {env->m->map, namespace_of(env->m, index), usable, env->strains};
+
+    return sherd_policy_choose(&from, index, taken);
+}
+
 /* A learner without room would never be done. It keeps its slot only while no spare has any. */
 static void replace_full(const struct sherd_succession_env *env, uint16_t index, uint16_t *taken,
                          struct sherd_succession *out)
@@ -380,8 +389,7 @@ static void replace_full(const struct sherd_succession_env *env, uint16_t index,
 
     for (uint32_t rest = full; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        uint16_t node = sherd_placement_replace(map->nodes, map->node_count, env->roomy, index,
-                                                sherd_partition_slots(p), taken);
+        uint16_t node = find_spare(env, index, env->roomy, taken);
 
         if (node == SHERD_NO_NODE || is_rebuilt(env->m, index, slot)) continue;
         taken[slot] = out->node[slot] = node;
@@ -407,8 +415,7 @@ static void fill(const struct sherd_succession_env *env, uint16_t index,
 
             if (spares && excused_slots(env, index, sherd_slot(slot))) continue;
             if (spares)
-                node = sherd_placement_replace(map->nodes, map->node_count, env->alive, index, n,
-                                               taken);
+                node = find_spare(env, index, env->alive, taken);
             else if (node != SHERD_NO_NODE && map->nodes[node].state != SHERD_NODE_ACTIVE)
                 continue;
             if (node == SHERD_NO_NODE || !env->alive[node] || is_taken(taken, n, node)) continue;

@@ -43,8 +43,9 @@ struct sherd_succession_env {
                                     */
     bool awaited[SHERD_NODES_MAX]; /* not `alive`, and not yet `out` or `refuses` */
     bool done[SHERD_NODES_MAX];    /* learner somewhere, and rebuilt everywhere */
-    bool may_vacate;               /* some node is `out`, or `refuses` */
-    bool scanned;                  /* no partition that could be scanned is without its scan */
+    struct sherd_strain strains[SHERD_NODES_MAX];
+    bool may_vacate;   /* some node is `out`, or `refuses` */
+    bool scanned;      /* no partition that could be scanned is without its scan */
     bool sealing;      /* the last map is not live yet, or only for reads and soon for writes */
     bool is_stuck;     /* ... and too few are heard to make it so: no later map can be */
     bool paced;        /* it is time for what is done in part */

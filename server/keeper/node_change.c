@@ -43,8 +43,9 @@ static enum sherd_reason explain(const struct sherd_map *map, const struct sherd
     case SHERD_NODE_NEEDED:
         snprintf(why, WHY_SIZE,
                  "the code %u+%u of the namespace '%s' needs %u nodes, and %u would be left "
-                 "without node %u; add and start another node first",
-                 v->ns->k, v->ns->m, v->ns->name, v->needed, v->left, v->node);
+                 "without node %u; %s first",
+                 v->ns->k, v->ns->m, v->ns->name, v->needed, v->left, v->node,
+                 v->ns->pool == 0 ? "add and start another node" : "add another node to its pool");
         break;
     case SHERD_NODE_REPLICATES:
         snprintf(why, WHY_SIZE,

@@ -10,9 +10,9 @@ _Static_assert((int)SHERD_WHATIF_NODES == (int)SHERD_NODES_MAX, "both are indexe
 struct scene {
     const struct sherd_survey *survey;
     const struct sherd_whatif *question;
-    bool remains[SHERD_NODES_MAX]; /* answers, and is not chosen */
-    unsigned remaining;            /* how many do */
-    unsigned takers;               /* of those, how many can be given a slot */
+    bool remains[SHERD_NODES_MAX];    /* answers, and is not chosen */
+    unsigned remaining;               /* how many do */
+    unsigned takers[SHERD_POOLS_MAX]; /* of those, how many can be given a slot */
     bool marks_out;
 };
 
@@ -26,11 +26,19 @@ struct holders {
     unsigned spares; /* nodes that remain, and could take another slot or learn their own again */
 };
 
+static bool is_taker(const struct scene *s, uint8_t pool, uint16_t node)
+{
+    const struct sherd_map *map = s->survey->map;
+
+    return s->remains[node] && map->nodes[node].weight != 0 &&
+           sherd_pool_has(&map->pools, pool, node);
+}
+
 static struct holders sort_holders(const struct scene *s, const struct sherd_namespace *ns,
                                    const struct sherd_partition *p)
 {
     const struct sherd_map *map = s->survey->map;
-    struct holders h = {.spares = s->takers};
+    struct holders h = {.spares = s->takers[ns->pool]};
 
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
@@ -47,7 +55,7 @@ static struct holders sort_holders(const struct scene *s, const struct sherd_nam
         if ((answers && !has_shards) || (!s->remains[node] && is_volatile) ||
             (is_chosen && s->question->loses_stores))
             h.gone |= bit;
-        if (s->remains[node] && map->nodes[node].weight != 0) h.spares--;
+        if (is_taker(s, ns->pool, node)) h.spares--;
     }
     h.left = h.serving & ~h.chosen;
     return h;
@@ -147,7 +155,8 @@ void sherd_forecast(const struct sherd_survey *survey, const struct sherd_whatif
         out->is_down[i] = !survey->answers[i];
         s.remains[i] = survey->answers[i] && !question->is_chosen[i];
         s.remaining += s.remains[i];
-        s.takers += s.remains[i] && map->nodes[i].weight != 0;
+        for (uint8_t pool = 0; pool <= map->pools.last; pool++)
+            s.takers[pool] += is_taker(&s, pool, i);
         missed += !s.remains[i] && holds[i];
         out->has_keeper |= s.remains[i] && question->can_be_keeper[i];
     }

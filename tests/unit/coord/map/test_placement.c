@@ -36,7 +36,14 @@ static struct cluster cluster_of(uint16_t count, const char *weights, const char
 
 static uint8_t choose(const struct cluster *c, unsigned partition, uint8_t n, uint16_t *slots)
 {
-    return sherd_placement_choose(c->nodes, c->count, c->usable, (uint16_t)partition, n, slots);
+    for (size_t i = 0; i < SHERD_SLOTS_MAX; i++)
+        slots[i] = SHERD_NO_NODE;
+    for (uint8_t filled = 0; filled < n; filled++) {
+        slots[filled] =
+            sherd_placement_replace(c->nodes, c->count, c->usable, (uint16_t)partition, n, slots);
+        if (slots[filled] == SHERD_NO_NODE) return filled;
+    }
+    return n;
 }
 
 static struct share {
