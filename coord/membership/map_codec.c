@@ -19,6 +19,7 @@ enum {
     PEEK_OFFSET = HEAD_BYTES - 2, /* of partition_count, the last field of the head */
     NAMESPACE_FIXED_BYTES = 39,
     NODE_FIXED_BYTES = 28,
+    POOL_FIXED_BYTES = 2,
     MOVE_BYTES = 11,
     SETTINGS_FIXED_BYTES = 4,
     SETTINGS_BYTES_MAX = SETTINGS_FIXED_BYTES + 8 * SHERD_SETTINGS,
@@ -88,10 +89,22 @@ static size_t partition_bytes(const struct sherd_partition *p)
     return size;
 }
 
+static size_t pools_bytes(const struct sherd_map *map)
+{
+    size_t size = sizeof(map->pools.last);
+
+    SHERD_ASSERT(map->pools.last < SHERD_POOLS_MAX);
+    for (uint8_t i = 0; i <= map->pools.last; i++)
+        size += POOL_FIXED_BYTES +
+                text_of(map->pools.list[i].name, SHERD_NAMESPACE_BYTES_MAX).size + map->node_count;
+    return size;
+}
+
 size_t sherd_map_encoded_max(const struct sherd_map *map)
 {
     size_t size = HEAD_BYTES + sizeof(map->filed) + settings_bytes(&map->settings) +
-                  settings_bytes(&map->configured) + sizeof(uint8_t) + CHECKSUM_BYTES;
+                  settings_bytes(&map->configured) + sizeof(uint8_t) + pools_bytes(map) +
+                  CHECKSUM_BYTES;
 
     SHERD_ASSERT(map->node_count <= SHERD_NODES_MAX && map->partition_count <= SHERD_PARTITIONS);
     SHERD_ASSERT(map->namespaces.count >= 1 && map->namespaces.count <= SHERD_NAMESPACES_MAX);
@@ -217,6 +230,21 @@ static uint8_t *put_partition(uint8_t *at, const struct sherd_partition *p)
     return p->move.incarnation != 0 ? put_move(at, &p->move) : at;
 }
 
+/* A node's byte is 0 outside the pool, and otherwise 1 plus its relief. */
+static uint8_t *put_pools(uint8_t *at, const struct sherd_map *map)
+{
+    at = sherd_bytes_put_u8(at, map->pools.last);
+    for (uint8_t i = 0; i <= map->pools.last; i++) {
+        const struct sherd_pool *pool = &map->pools.list[i];
+
+        at = put_text(at, text_of(pool->name, SHERD_NAMESPACE_BYTES_MAX));
+        at = sherd_bytes_put_u8(at, pool->policy);
+        for (uint16_t node = 0; node < map->node_count; node++)
+            *at++ = (uint8_t)(sherd_pool_has(&map->pools, i, node) ? 1 + pool->relief[node] : 0);
+    }
+    return at;
+}
+
 size_t sherd_map_encode(const struct sherd_map *map, uint8_t *out, size_t capacity)
 {
     size_t size = sherd_map_encoded_max(map);
@@ -234,6 +262,7 @@ size_t sherd_map_encode(const struct sherd_map *map, uint8_t *out, size_t capaci
         at = sherd_bytes_put_u64(at, map->filed[i]);
     at = put_settings(at, &map->settings);
     at = put_settings(at, &map->configured);
+    at = put_pools(at, map);
     at = sherd_bytes_put_u8(at, map->is_rebalance_paused);
     at = sherd_bytes_put_u64(at, XXH3_64bits(out, (size_t)(at - out)));
     SHERD_ASSERT(at == out + size);
@@ -329,18 +358,6 @@ static void take_settings(struct sherd_bytes_reader *b, enum sherd_setting_id fi
     sherd_bytes_require(b, out->given == given && (out->from_option & ~given) == 0);
 }
 
-static void take_tail(struct sherd_bytes_reader *b, struct sherd_map *map)
-{
-    for (size_t i = 0; i < SHERD_FILED_LISTS; i++)
-        map->filed[i] = sherd_bytes_take_u64(b);
-    take_settings(b, 0, SHERD_SETTINGS, &map->settings);
-    take_settings(b, SHERD_SETTING_FIRST_SHARED, SHERD_SETTINGS, &map->configured);
-
-    uint8_t is_paused = sherd_bytes_take_u8(b);
-    map->is_rebalance_paused = is_paused != 0;
-    sherd_bytes_require(b, is_paused <= 1);
-}
-
 /* `out` is zero, and stays zero-terminated. */
 static void take_text(struct sherd_bytes_reader *b, char *out, size_t size_max)
 {
@@ -352,6 +369,51 @@ static void take_text(struct sherd_bytes_reader *b, char *out, size_t size_max)
     for (size_t i = 0; i < text.size; i++)
         sherd_bytes_require(b, bytes[i] >= ' ' && bytes[i] != 0x7f);
     if (text.size != 0) memcpy(out, bytes, text.size);
+}
+
+static void take_pool(struct sherd_bytes_reader *b, struct sherd_map *map, uint8_t id)
+{
+    struct sherd_pool *pool = &map->pools.list[id];
+
+    take_text(b, pool->name, sizeof(pool->name));
+    pool->policy = sherd_bytes_take_u8(b);
+
+    bool is_named = pool->name[0] != '\0';
+    unsigned most = sherd_policy_follows_load(pool->policy) ? 1 + SHERD_RELIEF_MAX : 1;
+
+    sherd_bytes_require(b, pool->policy < (id == 0 || is_named ? SHERD_POLICIES : 1));
+    sherd_bytes_require(b, !is_named || (id != 0 && sherd_namespace_is_name(pool->name) &&
+                                         sherd_pool_named(&map->pools, pool->name) == id));
+    for (uint16_t node = 0; node < map->node_count; node++) {
+        uint8_t standing = sherd_bytes_take_u8(b);
+
+        sherd_bytes_require(b, standing <= most && (is_named || (standing != 0) == (id == 0)));
+        pool->has[node] = id != 0 && standing != 0;
+        pool->relief[node] = (uint8_t)(standing != 0 ? standing - 1 : 0);
+    }
+}
+
+static void take_pools(struct sherd_bytes_reader *b, struct sherd_map *map)
+{
+    map->pools.last = sherd_bytes_take_u8(b);
+    sherd_bytes_require(b, map->pools.last < SHERD_POOLS_MAX);
+    for (uint8_t i = 0; i <= map->pools.last && !b->broken; i++)
+        take_pool(b, map, i);
+    for (uint16_t i = 0; i < map->namespaces.count && !b->broken; i++)
+        sherd_bytes_require(b, sherd_pool_exists(&map->pools, map->namespaces.list[i].pool));
+}
+
+static void take_tail(struct sherd_bytes_reader *b, struct sherd_map *map)
+{
+    for (size_t i = 0; i < SHERD_FILED_LISTS; i++)
+        map->filed[i] = sherd_bytes_take_u64(b);
+    take_settings(b, 0, SHERD_SETTINGS, &map->settings);
+    take_settings(b, SHERD_SETTING_FIRST_SHARED, SHERD_SETTINGS, &map->configured);
+    take_pools(b, map);
+
+    uint8_t is_paused = sherd_bytes_take_u8(b);
+    map->is_rebalance_paused = is_paused != 0;
+    sherd_bytes_require(b, is_paused <= 1);
 }
 
 /* One that was dropped keeps its partitions, and nothing else. */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "coord/balance/balance.h"
+#include "coord/balance/policy.h"
 #include "coord/base/assert.h"
 #include "coord/base/origin_url.h"
 #include "coord/map/placement.h"
@@ -21,27 +22,30 @@ static void weigh(const struct sherd_map *map, const struct sherd_namespace *ns,
     uint64_t weights = 0;
 
     for (uint16_t i = 0; i < map->node_count; i++)
-        weights += map->nodes[i].weight;
-    for (uint16_t i = 0; i < map->node_count; i++) {
-        if (map->nodes[i].weight == 0) continue;
+        if (sherd_pool_has(&map->pools, ns->pool, i)) weights += map->nodes[i].weight;
+    for (uint16_t i = 0; weights != 0 && i < map->node_count; i++) {
+        if (map->nodes[i].weight == 0 || !sherd_pool_has(&map->pools, ns->pool, i)) continue;
         uint64_t share = 4 * slots * map->nodes[i].weight / weights; /* in quarters */
         uint64_t had = 4 * (uint64_t)load[i];
         nodes[i].weight = share > had ? (uint16_t)(share - had) : 1;
     }
 }
 
-static bool place(struct sherd_membership *m, const struct sherd_namespace *ns, uint16_t partition,
-                  const bool *usable, uint32_t *load)
+static bool place(struct sherd_membership *m, const struct sherd_candidates *from,
+                  uint16_t partition, uint32_t *load)
 {
+    const struct sherd_namespace *ns = from->ns;
     uint16_t *holders = m->next->partitions[partition].node;
-    uint8_t n = (uint8_t)(ns->k + ns->m);
 
-    weigh(m->map, ns, load, m->next->nodes);
-    if (sherd_placement_choose(m->next->nodes, m->map->node_count, usable, partition, n, holders) <
-        n)
-        return false;
-    for (uint8_t slot = 0; slot < n; slot++)
+    if (m->map->pools.list[ns->pool].policy != SHERD_POLICY_RANDOM)
+        weigh(m->map, ns, load, m->next->nodes);
+    for (size_t slot = 0; slot < SHERD_SLOTS_MAX; slot++)
+        holders[slot] = SHERD_NO_NODE;
+    for (int slot = 0; slot < ns->k + ns->m; slot++) {
+        holders[slot] = sherd_policy_choose(from, partition, holders);
+        if (holders[slot] == SHERD_NO_NODE) return false;
         load[holders[slot]]++;
+    }
     return true;
 }
 
@@ -49,12 +53,17 @@ bool sherd_namespaces_begin(struct sherd_membership *m, const struct sherd_names
                             const bool *usable)
 {
     uint32_t load[SHERD_NODES_MAX] = {0};
+    struct sherd_strain strains[SHERD_NODES_MAX] = {0};
     bool takes[SHERD_NODES_MAX] = {false}, enough = true;
+    struct sherd_candidates from = {m->next, ns, takes, strains};
 
-    for (uint16_t i = 0; i < m->map->node_count; i++)
+    for (uint16_t i = 0; i < m->map->node_count; i++) {
         takes[i] = usable[i] && sherd_placement_is_open(&m->map->nodes[i]);
+        strains[i] = m->members[i].strain;
+    }
+    sherd_relief_begin(m->next, ns, strains, takes);
     for (uint16_t i = ns->first; enough && i < ns->first + ns->partitions; i++)
-        enough = place(m, ns, i, takes, load);
+        enough = place(m, &from, i, load);
     for (uint16_t i = 0; i < m->map->node_count; i++)
         m->next->nodes[i].weight = m->map->nodes[i].weight;
     if (!enough) return false;
@@ -93,7 +102,7 @@ static bool are_enough(const struct sherd_map *map, const struct sherd_namespace
 
     if (ns->strategy == SHERD_STRATEGY_RAFT) return true;
     for (uint16_t i = 0; i < map->node_count; i++)
-        count += alive[i] && sherd_placement_is_open(&map->nodes[i]);
+        count += alive[i] && sherd_placement_takes(map, ns->pool, i);
     return count >= (unsigned)ns->k + ns->m;
 }
 
@@ -110,10 +119,22 @@ bool sherd_namespaces_can_be_anchored(const struct sherd_map *map, const bool *a
     return false;
 }
 
+/* Whether the pool that a namespace is to move to can hold it. */
+static bool fits_pool(const struct sherd_map *map, const struct sherd_namespace_change *change,
+                      const bool *alive)
+{
+    struct sherd_namespace moved = *sherd_namespaces_named(&map->namespaces, change->ns.name);
+
+    if (!(change->rules & SHERD_RULE_POOL) || moved.pool == change->ns.pool) return true;
+    moved.pool = change->ns.pool;
+    return are_enough(map, &moved, alive);
+}
+
 static bool have_nodes(const struct sherd_map *map, const struct sherd_namespace_change *change,
                        const bool *alive)
 {
     if (change->action == SHERD_NAMESPACE_DROP) return sherd_namespaces_can_be_anchored(map, alive);
+    if (change->action == SHERD_NAMESPACE_SET) return fits_pool(map, change, alive);
     return change->action != SHERD_NAMESPACE_CREATE ||
            (sherd_namespaces_can_be_anchored(map, alive) && are_enough(map, &change->ns, alive));
 }
@@ -126,9 +147,9 @@ bool sherd_namespaces_can_change(const struct sherd_membership *m, const bool *a
 /* Of all rules, only the expiry and a lower limit on values apply to what etcd keeps. */
 static bool are_raft_rules(const struct sherd_namespace *ns)
 {
-    return !ns->compress && !ns->ordered && !ns->shed_parity && ns->min_shards == 0 &&
-           ns->hot_percent == 0 && ns->origin[0] == '\0' && ns->quota_bytes == 0 &&
-           ns->value_bytes_max <= SHERD_RAFT_VALUE_BYTES_MAX;
+    return ns->pool == 0 && !ns->compress && !ns->ordered && !ns->shed_parity &&
+           ns->min_shards == 0 && ns->hot_percent == 0 && ns->origin[0] == '\0' &&
+           ns->quota_bytes == 0 && ns->value_bytes_max <= SHERD_RAFT_VALUE_BYTES_MAX;
 }
 
 static bool fit_origin_and_tier(const struct sherd_namespace *ns)
@@ -179,6 +200,7 @@ static enum sherd_reason refuse(struct sherd_membership *m,
         return SHERD_REASON_BAD;
     if (m->map->version == 0 || m->change.action != 0 || sherd_takeover_is_under_way(m))
         return SHERD_REASON_SEALING;
+    if (!sherd_pool_exists(&m->map->pools, ns->pool)) return SHERD_REASON_BAD;
     old = sherd_namespaces_named(&m->map->namespaces, ns->name);
     if (change->action == SHERD_NAMESPACE_CREATE)
         return old ? SHERD_REASON_EXISTS : refuse_new(m, ns);

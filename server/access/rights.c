@@ -57,6 +57,7 @@ static const struct rule requests[] = {
     [SHERD_NAMESPACE] = {"NAMESPACE",    SHERD_ROLE_ADMIN,  SERVER,    0},
     [SHERD_CONFIGURE] = {"CONFIGURE",    SHERD_ROLE_ADMIN,  SERVER,    0},
     [SHERD_MIGRATE] = {"MIGRATE",      SHERD_ROLE_ADMIN,  SERVER,    0},
+    [SHERD_POOL] = {"POOL",         SHERD_ROLE_ADMIN,  SERVER,    0},
     [SHERD_NODE] = {"NODE",         SHERD_ROLE_ADMIN,  SERVER,    0},
     [SHERD_REBALANCE] = {"REBALANCE",    SHERD_ROLE_ADMIN,  SERVER,    0},
     [SHERD_PAUSE] = {"PAUSE",        SHERD_ROLE_ADMIN,  SERVER,    0},

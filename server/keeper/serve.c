@@ -14,6 +14,7 @@
 #include "server/common/versions.h"
 #include "server/keeper/migration.h"
 #include "server/keeper/node_change.h"
+#include "server/keeper/rebalance/pool_change.h"
 #include "server/keeper/stats.h"
 
 enum { TURN_MESSAGES_MAX = 256 };
@@ -302,14 +303,17 @@ static void on_configure(struct sherd_keeper_server *s, const struct sherd_reque
         refuse(s, r, reason);
 }
 
-static void on_node(struct sherd_keeper_server *s, const struct sherd_request *r)
+/* NODE and POOL, whose refusals come with a sentence. */
+static void on_node_or_pool(struct sherd_keeper_server *s, const struct sherd_request *r)
 {
     char why[SHERD_KEEPER_PROBLEM_SIZE];
     struct sherd_answer a = {.kind = SHERD_RESULT,
                              .map_version = s->authority->membership.map->version};
 
     if (refuses_other_map(s, r)) return;
-    a.reason = (uint8_t)sherd_keeper_change_node(s->authority, s->peers, r->body, why);
+    a.reason = (uint8_t)(r->kind == SHERD_NODE
+                             ? sherd_keeper_change_node(s->authority, s->peers, r->body, why)
+                             : sherd_keeper_change_pool(&s->authority->membership, r->body, why));
     a.body = (struct sherd_bytes){why, strlen(why)};
     send(s, r, &a);
 }
@@ -441,7 +445,8 @@ static void on_request(struct sherd_keeper_server *s, const struct sherd_request
     case SHERD_SET_USER: on_set_user(s, r, rights); return;
     case SHERD_NAMESPACE: on_namespace(s, r); return;
     case SHERD_CONFIGURE: on_configure(s, r); return;
-    case SHERD_NODE: on_node(s, r); return;
+    case SHERD_NODE:
+    case SHERD_POOL: on_node_or_pool(s, r); return;
     case SHERD_REBALANCE: on_rebalance(s, r); return;
     case SHERD_HEARTBEAT: on_heartbeat(s, r); return;
     case SHERD_STARTING:

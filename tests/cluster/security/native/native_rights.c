@@ -92,6 +92,7 @@ static const struct row {
     {SHERD_NAMESPACE,    0,                    0,                SHERD_ROLE_ADMIN,  false},
     {SHERD_CONFIGURE,    0,                    0,                SHERD_ROLE_ADMIN,  false},
     {SHERD_MIGRATE,      0,                    0,                SHERD_ROLE_ADMIN,  false},
+    {SHERD_POOL,         0,                    0,                SHERD_ROLE_ADMIN,  false},
     {SHERD_NODE,         0,                    0,                SHERD_ROLE_ADMIN,  false},
     {SHERD_REBALANCE,    0,                    0,                SHERD_ROLE_ADMIN,  false},
     {SHERD_PAUSE,        0,                    0,                SHERD_ROLE_ADMIN,  false},
