@@ -6,8 +6,8 @@
 #include "client/api/client.h"
 #include "client/api/nodes.h"
 #include "client/base/clock.h"
+#include "client/base/origin_url.h"
 #include "client/engine/maps.h"
-#include "coord/base/origin_url.h"
 #include "coord/membership/map_codec.h"
 #include "coord/membership/nodes.h"
 
@@ -123,6 +123,7 @@ static enum sherd_outcome outcome_of(uint8_t reason)
     case SHERD_REASON_NODES: return SHERD_NO_QUORUM;
     case SHERD_REASON_DENIED: return SHERD_DENIED;
     case SHERD_REASON_NO_ETCD: return SHERD_UNSUPPORTED;
+    case SHERD_REASON_BAD_ORIGIN: return SHERD_ORIGIN_FAILED;
     case SHERD_REASON_FULL: return SHERD_FULL;
     case SHERD_REASON_SEALING: return SHERD_TIMEOUT; /* it is still busy with another change */
     default: return SHERD_BAD_ARGUMENT;
@@ -292,9 +293,10 @@ static int check_and_change(struct sherd_client *c, const struct sherd_namespace
                             bool needs_disks, enum sherd_outcome *outcome)
 {
     const struct sherd_map *map = NULL;
+    struct sherd_origin_url url;
 
     *outcome = SHERD_BAD_ARGUMENT;
-    if (sherd_origin_url_fault(wanted->ns.origin)) return 0;
+    if (wanted->ns.origin[0] != '\0' && sherd_origin_url_parse(wanted->ns.origin, &url)) return 0;
     if (needs_disks ||
         ((wanted->rules & SHERD_RULE_WRITE_MODE) && wanted->ns.write_mode == SHERD_WRITE_BEHIND)) {
         int rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);

@@ -80,6 +80,8 @@ static const struct rule {
     {"etcd_cert_path", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"etcd_key_path", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"etcd_user", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
+    {"origin_dirs", sherd_conf_is_folders, "full paths with commas, up to 1023 bytes in all", 0, 0},
+    {"origin_credentials", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"state_dir", sherd_conf_is_folder, "a path of 1 to 1023 bytes", 0, 0},
     {"store", sherd_conf_is_store, "\"disk\" (or \"lmdb\") or \"memory\"", 0, 0},
     {"save_memory", is_boolean, "true or false", 0, 0},
@@ -686,6 +688,7 @@ static bool fill_security(cfg_t *cfg, struct sherd_conf *conf)
            fill_path(cfg, "tls_cert_path", gateway->tls_cert_path) &&
            fill_path(cfg, "tls_key_path", gateway->tls_key_path) &&
            fill_path(cfg, "jwks_path", gateway->jwks_path) &&
+           fill_path(cfg, "origin_credentials", conf->origin.credentials) &&
            fill_path(cfg, "etcd_ca_path", conf->etcd.ca_path) &&
            fill_path(cfg, "etcd_cert_path", conf->etcd.cert_path) &&
            fill_path(cfg, "etcd_key_path", conf->etcd.key_path);
@@ -721,6 +724,7 @@ static int fill(cfg_t *cfg, struct sherd_conf *out)
     sherd_conf_parse_urls(cfg_getstr(cfg, "etcd"), conf.etcd.urls);
     copy(conf.etcd.user, sizeof(conf.etcd.user), cfg_getstr(cfg, "etcd_user"));
     copy(conf.etcd.password, sizeof(conf.etcd.password), cfg_getstr(cfg, "etcd_password"));
+    copy(conf.origin.dirs, sizeof(conf.origin.dirs), cfg_getstr(cfg, "origin_dirs"));
     copy(conf.state_dir, sizeof(conf.state_dir), cfg_getstr(cfg, "state_dir"));
     copy(conf.store, sizeof(conf.store), sherd_conf_store_of(cfg_getstr(cfg, "store")));
     conf.is_store_unchosen = !is_set(cfg, "store") && !is_set(cfg, "state_dir");
@@ -769,6 +773,8 @@ static cfg_t *new_cfg(void)
         CFG_STR("etcd_key_path", "", CFGF_NONE),
         CFG_STR("etcd_user", "", CFGF_NONE),
         CFG_STR("etcd_password", "", CFGF_NONE),
+        CFG_STR("origin_dirs", "", CFGF_NONE),
+        CFG_STR("origin_credentials", "", CFGF_NONE),
         CFG_STR("state_dir", "/var/lib/sherd", CFGF_NONE),
         CFG_STR("store", "disk", CFGF_NONE),
         CFG_STR("save_memory", "true", CFGF_NONE),

@@ -55,6 +55,12 @@ struct sherd_conf_etcd {
     char user[SHERD_CONF_PATH_BYTES_MAX], password[SHERD_CONF_PATH_BYTES_MAX];
 };
 
+/* What the origins of namespaces may use on a server. "": not set. */
+struct sherd_conf_origin {
+    char dirs[SHERD_CONF_PATH_BYTES_MAX]; /* see sherd_conf_take_folder() */
+    char credentials[SHERD_CONF_PATH_BYTES_MAX];
+};
+
 struct sherd_conf {
     char cluster[SHERD_CONF_CLUSTER_BYTES_MAX];
     unsigned k, m;                         /* 1 <= k, k + m <= SHERD_SLOTS_MAX */
@@ -77,6 +83,7 @@ struct sherd_conf {
     int self;                                   /* id of this node, or SHERD_CONF_NO_SELF */
     char keeper_dir[SHERD_CONF_PATH_BYTES_MAX]; /* "": not set */
     struct sherd_conf_etcd etcd;
+    struct sherd_conf_origin origin;
     char state_dir[SHERD_CONF_PATH_BYTES_MAX];
     char store[16];         /* "memory" or "lmdb", however the file spells it */
     bool is_store_unchosen; /* the file sets neither `store` nor `state_dir` */
@@ -150,6 +157,10 @@ const char *sherd_conf_store_of(const char *text);
 
 /* Whether `jwt_secret` may be that. A shorter one could be guessed from a token. */
 bool sherd_conf_is_secret(const char *text);
+
+/* Copies the next path of a list with commas to `out`, without blanks around it, and moves *list
+ * behind it. Returns false at the end. The list must be shorter than `out`. */
+bool sherd_conf_take_folder(const char **list, char out[SHERD_CONF_PATH_BYTES_MAX]);
 
 /* Whether the option `sync` may be that. */
 bool sherd_conf_is_sync(const char *text);

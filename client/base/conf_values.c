@@ -361,3 +361,26 @@ bool sherd_conf_is_log_format(const char *text)
 {
     return strcasecmp(text, "text") == 0 || strcasecmp(text, "json") == 0;
 }
+
+bool sherd_conf_take_folder(const char **list, char out[SHERD_CONF_PATH_BYTES_MAX])
+{
+    const char *start = *list + strspn(*list, ", \t\r\n");
+    size_t size = strcspn(start, ",");
+
+    *list = start + size;
+    while (size > 0 && strchr(" \t\r\n", start[size - 1]))
+        size--;
+    memcpy(out, start, size);
+    out[size] = '\0';
+    return size > 0;
+}
+
+bool sherd_conf_is_folders(const char *text)
+{
+    char folder[SHERD_CONF_PATH_BYTES_MAX];
+
+    if (!sherd_conf_is_path(text)) return false;
+    while (sherd_conf_take_folder(&text, folder))
+        if (folder[0] != '/') return false;
+    return true;
+}

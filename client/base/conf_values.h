@@ -26,6 +26,7 @@ bool sherd_conf_is_name(const char *text);
 bool sherd_conf_is_zone(const char *text);
 bool sherd_conf_is_path(const char *text);
 bool sherd_conf_is_folder(const char *text);   /* a path that is not empty */
+bool sherd_conf_is_folders(const char *text);  /* absolute paths with commas, or "" */
 bool sherd_conf_is_endpoint(const char *text); /* tcp://host:port */
 bool sherd_conf_is_keeper(const char *text);   /* or "" */
 

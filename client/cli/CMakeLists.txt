@@ -3,7 +3,7 @@ sherd_sources(sources . access data admin archive control local setup)
 add_executable(sherd_cli ${sources}
   ../access/credential.c
   ../access/roster.c ../base/conf.c ../base/conf_values.c
-  ../../coord/base/origin_url.c
+  ../base/origin_url.c
   ../base/conf_settings.c ../../coord/map/settings.c) # not part of the library's interface
 set_target_properties(sherd_cli PROPERTIES OUTPUT_NAME sherd)
 target_include_directories(sherd_cli PRIVATE ${PROJECT_SOURCE_DIR}) # "client/cli/cli.h"

@@ -90,6 +90,8 @@ enum cli_option {
     CLI_ACTIVE,
     CLI_NO_WAIT,
     CLI_ORIGIN,
+    CLI_ORIGIN_DIRS,
+    CLI_ORIGIN_CREDENTIALS,
     CLI_WRITE,
     CLI_HOT,
     CLI_ENGINE,
@@ -119,6 +121,7 @@ struct cli_options {
     const char *dir, *conf, *seeds, *name, *ns; /* NULL: not given */
     const char *file, *out, *range, *list, *sums, *prefix, *after; /* NULL: not given */
     const char *code, *store, *sync, *compress, *kind, *evict, *shed_parity, *tier;
+    const char *origin_dirs, *origin_credentials;         /* NULL: not given */
     const char *origin, *write, *hot;                     /* NULL: not given */
     const char *credential, *hosts, *from, *state_dir;    /* NULL: not given */
     const char *etcd_urls, *engine, *ordered, *delimiter; /* NULL: not given */

@@ -5,7 +5,6 @@
 #include "coord/balance/balance.h"
 #include "coord/balance/policy.h"
 #include "coord/base/assert.h"
-#include "coord/base/origin_url.h"
 #include "coord/map/placement.h"
 #include "coord/membership/succession.h"
 #include "coord/membership/takeover.h"
@@ -157,7 +156,6 @@ static bool fit_origin_and_tier(const struct sherd_namespace *ns)
     bool needs_disk = ns->hot_percent != 0 || ns->write_mode == SHERD_WRITE_BEHIND;
 
     return ns->hot_percent <= 100 && ns->write_mode <= SHERD_WRITE_BEHIND &&
-           !sherd_origin_url_fault(ns->origin) &&
            (ns->write_mode == SHERD_WRITE_NONE || ns->origin[0] != '\0') &&
            (!needs_disk || ns->tier == SHERD_TIER_DISK);
 }

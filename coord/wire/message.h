@@ -142,7 +142,8 @@ enum sherd_reason {
     SHERD_REASON_STORE_FULL, /* NACK of PROMISE: no room in the store to keep it */
     SHERD_REASON_DENIED,  /* NACK of any request: its sender has no right to it; nothing was done */
     SHERD_REASON_NO_ETCD, /* NACK of NAMESPACE: the strategy RAFT needs a cluster on etcd */
-    SHERD_REASON_DISABLED, /* NACK of a PREPARE of a transaction: they are turned off */
+    SHERD_REASON_DISABLED,   /* NACK of a PREPARE of a transaction: they are turned off */
+    SHERD_REASON_BAD_ORIGIN, /* NACK of NAMESPACE: the servers may not use this origin */
 };
 
 enum { SHERD_LIST_RECORDS_MOST = UINT16_MAX }; /* as many as a node ever looks at for a page */

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/base/origin_url.h"
 #include "client/cli/commands.h"
 #include "client/cli/confirm.h"
 #include "client/cli/session.h"
-#include "coord/base/origin_url.h"
 
 enum { MS = 1000 };
 
@@ -253,7 +253,8 @@ static int take_url(const struct cli *cli, char url[SHERD_NS_ORIGIN_SIZE])
         *at = (char)tolower((unsigned char)*at);
     if (strcmp(url, "none") == 0) url[0] = '\0';
 
-    const char *fault = sherd_origin_url_fault(url);
+    struct sherd_origin_url parsed;
+    const char *fault = url[0] != '\0' ? sherd_origin_url_parse(url, &parsed) : NULL;
 
     return fault ? cli_fail(cli, CLI_USAGE, "--origin is refused: %s", fault) : 0;
 }
@@ -380,6 +381,11 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
         break;
     case SHERD_UNSUPPORTED:
         why = "the engine raft needs a cluster on etcd; see 'sherd keeper migrate --help'";
+        break;
+    case SHERD_ORIGIN_FAILED:
+        why = "the servers may not use this origin: a folder must exist within their origin_dirs, "
+              "and S3 needs an entry in their origin_credentials ('cluster up' has options for "
+              "both); the keeper's log has the reason";
         break;
     case SHERD_FULL: why = "there are 128 namespaces, and there is no place for more"; break;
     case SHERD_BAD_ARGUMENT:
