@@ -54,7 +54,8 @@ static int stat_key(struct sherd_watch_resync *r, struct sherd_watched *k,
                           .ns = r->scope->ns + 1U,
                           .key = sherd_key_within(sherd_watched_key(k)),
                           .timeout_ms = (uint32_t)(STAT_MS + STAT_TRIPS * trip_ms),
-                          .tell_deletion = true};
+                          .tell_deletion = true,
+                          .skip_origin = true};
     int rc = can_be_read(r, k->part) ? sherd_client_run_inner(r->client, &op) : -EAGAIN;
 
     if (rc < 0) return rc;

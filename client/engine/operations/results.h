@@ -13,6 +13,9 @@ struct sherd_results {
     struct sherd_pool *pool;
     struct sherd_flow *flow;
     struct sherd_reporter *reporter;
+    /* Offers a read that has missed in a namespace with an origin. True: it is taken over. */
+    bool (*take_miss)(void *context, struct sherd_op *op, const struct sherd_namespace *ns);
+    void *miss_context;
 
     int finished; /* operations, since the owner last cleared this */
 };
@@ -34,5 +37,9 @@ struct sherd_op_yield {
 /* Ends such an operation with OK. Its caller owns the value. */
 void sherd_results_succeed(struct sherd_results *results, struct sherd_op *op,
                            const struct sherd_op_yield *yield);
+
+/* Ends an operation that has no run with the results of another, whose value its caller owns. */
+void sherd_results_adopt(struct sherd_results *results, struct sherd_op *op,
+                         const struct sherd_op *from, enum sherd_outcome outcome);
 
 #endif
