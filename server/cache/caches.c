@@ -21,6 +21,7 @@ void sherd_caches_fini(struct sherd_caches *caches)
     for (size_t i = 0; i < SHERD_NAMESPACES_MAX; i++)
         sherd_cache_clear(&caches->list[i], 0, SHERD_EVICT_S3FIFO);
     sherd_counts_fini(&caches->counts);
+    sherd_frequency_fini(&caches->frequency);
 }
 
 void sherd_caches_fit(struct sherd_caches *caches)
@@ -206,6 +207,8 @@ void sherd_caches_warm(struct sherd_caches *caches, const struct sherd_store_key
 
     if (comes && is_new && !sherd_ballot_is_zero(before.version))
         note_replaced(caches, ns, key, before, e);
+    if (ns->evict == SHERD_EVICT_LFU && is_evictable && (reads || is_new))
+        sherd_frequency_note(&caches->frequency, key->hash);
     if (sherd_stores_is_in_memory(caches->stores, key->partition)) {
         if (is_evictable && e->handle)
             warm_in_memory(caches, key, e, before.heat, reads || is_new, comes);

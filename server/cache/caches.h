@@ -87,6 +87,7 @@ struct sherd_caches {
 
     struct sherd_victims victims;
     struct sherd_counts counts;
+    struct sherd_frequency frequency; /* of the keys of all caches with the policy lfu */
     uint64_t hands[SHERD_PARTITIONS]; /* the hash from which the hand goes on in each */
     struct sherd_cache list[SHERD_NAMESPACES_MAX]; /* by place in the map */
 };

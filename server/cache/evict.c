@@ -124,7 +124,7 @@ static void drop_twins(struct sherd_evict *e)
     free(met);
 }
 
-/* ---- the three policies ---- */
+/* ---- the policies ---- */
 
 void sherd_evict_fini(struct sherd_evict *e)
 {
@@ -182,6 +182,22 @@ static bool move_hand(struct sherd_evict *e)
     return true;
 }
 
+void sherd_evict_sample(struct sherd_evict *e, const struct sherd_frequency *frequency)
+{
+    struct sherd_evict_queue *q = &e->kept;
+    size_t count = q->count < SHERD_EVICT_SAMPLE ? q->count : SHERD_EVICT_SAMPLE, none = 0;
+
+    if (e->policy != SHERD_EVICT_LFU) return;
+    for (size_t i = 1; i < count; i++) {
+        uint64_t first = pop(q), second = *item_at(q, 0);
+        bool is_first_rarer =
+            sherd_frequency_of(frequency, first) <= sherd_frequency_of(frequency, second);
+
+        if (is_first_rarer) *item_at(q, 0) = first;
+        push(q, is_first_rarer ? second : first, &none); /* pop() has made the space */
+    }
+}
+
 bool sherd_evict_peek(struct sherd_evict *e, uint64_t *hash)
 {
     const struct sherd_evict_queue *q = is_fresh_next(e) ? &e->fresh : &e->kept;
@@ -228,6 +244,8 @@ enum sherd_heat sherd_evict_judge(struct sherd_evict *e, enum sherd_heat heat)
 
     if (e->policy == SHERD_EVICT_SIEVE)
         heat = judge_at_hand(e, heat);
+    else if (e->policy == SHERD_EVICT_LFU || e->policy == SHERD_EVICT_FIFO)
+        heat = judge_first(e, SHERD_HEAT_COLD);
     else
         heat = is_fresh_next(e) ? judge_fresh(e, heat) : judge_first(e, heat);
     shrink(&e->fresh, &none);

@@ -8,6 +8,9 @@
  *   and no work when something is read).
  * - sieve: one queue in which nothing moves, and a hand that passes along it (Zhang et al., NSDI
  *   2024).
+ * - lfu: one queue; of its first few keys, the one that was used least often goes (frequency.h),
+ *   and the others go to its end.
+ * - fifo: one queue, whatever is read.
  *
  * How often a key was read since then (a write over its value counts as a read), its heat, is kept
  * by the owner with the value; the owner looks at one key after the other, and is told what becomes
@@ -20,7 +23,10 @@
 #include <stdint.h>
 
 #include "coord/map/namespace.h"
+#include "server/store/frequency.h"
 #include "server/store/heat.h"
+
+enum { SHERD_EVICT_SAMPLE = 16 }; /* values that are compared to choose one */
 
 struct sherd_evict_queue {
     uint64_t *items; /* a ring; 0: a place that is free, or was freed by the hand */
@@ -45,6 +51,9 @@ bool sherd_evict_copy(struct sherd_evict *e, const struct sherd_evict *from);
 
 /* Queues a key, COLD from now on. False: no memory; then it may be tried again later. */
 bool sherd_evict_add(struct sherd_evict *e, uint64_t hash);
+
+/* To be called before peek() when a key is to be evicted: lfu brings its choice to the front. */
+void sherd_evict_sample(struct sherd_evict *e, const struct sherd_frequency *frequency);
 
 /* The key to be looked at next. False: there is none. */
 bool sherd_evict_peek(struct sherd_evict *e, uint64_t *hash);

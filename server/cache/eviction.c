@@ -154,6 +154,7 @@ static bool advance_queue(struct sherd_eviction *eviction, const struct sherd_na
     struct sherd_record record;
     uint64_t hash;
 
+    sherd_evict_sample(queue, &eviction->caches->frequency);
     if (!sherd_evict_peek(queue, &hash) ||
         !sherd_victims_has_space(&eviction->caches->victims, hash))
         return false;
@@ -353,13 +354,14 @@ static void relieve_store(struct sherd_eviction *eviction, const struct sherd_st
     const struct sherd_namespaces *all = &eviction->partitions->namespaces;
     const struct sherd_namespace *ns;
     struct sherd_victims_sum going = {0};
-    bool has_cache = false;
+    bool has_cache = false, has_lfu = false;
 
     for (uint16_t i = 0; i < all->count; i++) {
         if (!sherd_capacity_is_cache_in(&eviction->capacity, &all->list[i], store)) continue;
         going.count += eviction->caches->victims.of[i].count;
         going.bytes += eviction->caches->victims.of[i].bytes;
         has_cache = true;
+        if (all->list[i].evict == SHERD_EVICT_LFU) has_lfu = true;
     }
     if (!has_cache || store->ops->fault(store) < 0) return;
 
@@ -370,6 +372,7 @@ static void relieve_store(struct sherd_eviction *eviction, const struct sherd_st
     uint64_t for_repairs = excess_for_repairs(eviction, store, &of->stats, going.bytes);
 
     if (!store->ops->heat) sherd_counts_fit(&eviction->caches->counts, of->stats.shards);
+    if (has_lfu) sherd_frequency_fit(&eviction->caches->frequency, of->stats.shards);
     if (lack == 0 && going.count == 0) of->is_shrinking = false;
     if (lack == 0 && for_repairs == 0) return;
     ns = heaviest(eviction, store, beside);

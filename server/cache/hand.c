@@ -3,8 +3,8 @@
 #include "coord/operation/chunk.h"
 
 enum {
-    SAMPLE_KEYS = 16,
-    COUNT_OF_NEW = 1,     /* of a value that was written, and not used since */
+    SAMPLE_LOOKS_MAX = 8 * SHERD_EVICT_SAMPLE, /* keys, since most may be tombstones */
+    COUNT_OF_NEW = 1,                          /* of a value that was written, and not used since */
     REST_MS = 200,        /* by then the rest of a chunk's value has followed it */
     CHUNK_AGE_MS = 10000, /* a younger chunk is probably of an upload in progress */
 };
@@ -69,7 +69,7 @@ static bool is_old_chunk(const struct sherd_caches *caches, struct sherd_bytes k
 
 /* Moves over the next key of a partition. Returns whether that has what the hand is after. */
 static bool pass_key(struct sherd_caches *caches, uint16_t partition, enum sherd_hand_goal goal,
-                     struct sherd_candidate *out)
+                     struct sherd_candidate *out, bool *is_expired)
 {
     struct sherd_store_key cursor = {.partition = partition, .hash = caches->hands[partition]}, key;
     struct sherd_record record;
@@ -83,8 +83,8 @@ static bool pass_key(struct sherd_caches *caches, uint16_t partition, enum sherd
     if (goal == SHERD_HAND_CHUNKS ? !is_old_chunk(caches, key.key, e)
                                   : !sherd_caches_is_evictable(caches, key.key, e))
         return false;
-    if (goal == SHERD_HAND_CHUNKS || sherd_meta_is_expired(&e->meta, caches->clock->wall_ms))
-        sherd_counts_set(&caches->counts, key.hash, 0);
+    *is_expired = sherd_meta_is_expired(&e->meta, caches->clock->wall_ms);
+    if (goal == SHERD_HAND_CHUNKS || *is_expired) sherd_counts_set(&caches->counts, key.hash, 0);
     *out = sherd_caches_candidate(caches, partition, key.hash, e);
     return true;
 }
@@ -98,6 +98,45 @@ static enum sherd_hand_goal goal_of(struct sherd_caches *caches, const struct sh
                                                                     : cache->hand.goal;
 }
 
+/* The value with the lowest rank goes. */
+static uint64_t rank_of(const struct sherd_caches *caches, const struct sherd_namespace *ns,
+                        const struct sherd_candidate *value)
+{
+    if (ns->evict == SHERD_EVICT_FIFO) return value->version.clock;
+    return sherd_frequency_of(&caches->frequency, value->hash) + UINT64_C(1);
+}
+
+/* A sample goes on into the next round, so that the last values of a round have competitors too. */
+static bool take_lowest(struct sherd_caches *caches, const struct sherd_namespace *ns,
+                        enum sherd_hand_goal goal, struct sherd_candidate *out)
+{
+    struct sherd_hand *hand = &sherd_caches_at(caches, ns)->hand;
+    uint64_t lowest = UINT64_MAX;
+    unsigned values = 0;
+
+    for (unsigned i = 0; i < SAMPLE_LOOKS_MAX && values < SHERD_EVICT_SAMPLE && lowest > 0; i++) {
+        uint16_t partition = next_partition(caches, ns, goal);
+        struct sherd_candidate choice;
+        bool is_expired = false;
+
+        if (partition == SHERD_NO_PARTITION) {
+            end_round(caches, ns, goal);
+            if (values == 0) break;
+            continue;
+        }
+        if (!pass_key(caches, partition, goal, &choice, &is_expired)) continue;
+
+        uint64_t rank = is_expired ? 0 : rank_of(caches, ns, &choice);
+
+        hand->has_met_value = true;
+        values++;
+        if (rank >= lowest) continue;
+        lowest = rank;
+        *out = choice;
+    }
+    return lowest != UINT64_MAX;
+}
+
 bool sherd_hand_advance(struct sherd_caches *caches, const struct sherd_namespace *ns,
                         bool is_awaited, struct sherd_candidate *out)
 {
@@ -109,15 +148,19 @@ bool sherd_hand_advance(struct sherd_caches *caches, const struct sherd_namespac
         rest(caches, hand);
         return false;
     }
-    for (unsigned i = 0; i < SAMPLE_KEYS && coldest > 0; i++) {
+    if (goal != SHERD_HAND_CHUNKS &&
+        (ns->evict == SHERD_EVICT_LFU || ns->evict == SHERD_EVICT_FIFO))
+        return take_lowest(caches, ns, goal, out);
+    for (unsigned i = 0; i < SHERD_EVICT_SAMPLE && coldest > 0; i++) {
         uint16_t partition = next_partition(caches, ns, goal);
         struct sherd_candidate choice;
+        bool is_expired = false;
 
         if (partition == SHERD_NO_PARTITION) {
             end_round(caches, ns, goal);
             break;
         }
-        if (!pass_key(caches, partition, goal, &choice)) continue;
+        if (!pass_key(caches, partition, goal, &choice, &is_expired)) continue;
 
         unsigned count = sherd_counts_get(&caches->counts, choice.hash);
 

@@ -6,6 +6,9 @@
  * small sample has none, it takes one that was not used since it was written, so that a writer
  * need not wait for a whole round.
  *
+ * With the policies lfu and fifo the hand ignores the counts. Of the next few values it takes the
+ * one that was used least often, or written longest ago. An expired value comes first.
+ *
  * The hand is also the last resort of any cache, in memory too. When only chunks are left and a
  * writer waits, it takes an old one, with which the whole upload goes. */
 #ifndef SHERD_SERVER_CACHE_HAND_H

@@ -1,4 +1,4 @@
-/* test_evict.c - which keys the three policies let go first, and how they do on a load. */
+/* test_evict.c - which keys the policies let go first, and how they do on a load. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,6 +19,7 @@ enum { KEYS = 100000 };
 
 static struct cache {
     struct sherd_evict queues;
+    struct sherd_frequency frequency;
     uint8_t heat[KEYS]; /* enum sherd_heat */
     bool held[KEYS];
     size_t count, room;
@@ -27,7 +28,9 @@ static struct cache {
 static void begin(enum sherd_evict_policy policy, size_t room)
 {
     sherd_evict_fini(&c.queues);
+    sherd_frequency_fini(&c.frequency);
     memset(&c, 0, sizeof(c));
+    if (policy == SHERD_EVICT_LFU) sherd_frequency_fit(&c.frequency, room);
     c.queues.policy = policy;
     c.room = room;
 }
@@ -44,6 +47,7 @@ static unsigned evict(void)
 {
     uint64_t hash;
 
+    sherd_evict_sample(&c.queues, &c.frequency);
     while (sherd_evict_peek(&c.queues, &hash)) {
         unsigned key = key_of(hash);
         enum sherd_heat heat = c.held[key] ? (enum sherd_heat)c.heat[key] : SHERD_HEAT_NONE;
@@ -69,6 +73,7 @@ static void spare(void)
 /* Whether it was there; if not, it is now. */
 static bool use(unsigned key)
 {
+    sherd_frequency_note(&c.frequency, hash_of(key));
     if (c.held[key]) {
         if (c.heat[key] < SHERD_HEAT_HOT) c.heat[key]++;
         return true;
@@ -90,17 +95,21 @@ static const struct row {
     enum sherd_evict_policy policy;
     const char *uses, *gone;
 } rows[] = {
-    {"s3fifo: in their order",                SHERD_EVICT_S3FIFO, "abcd--",    "ab" },
-    {"s3fifo: read twice, it stays",          SHERD_EVICT_S3FIFO, "abcaa--",   "bc" },
-    {"s3fifo: read once, it goes",            SHERD_EVICT_S3FIFO, "abca-",     "a"  },
-    {"s3fifo: one that is spared comes last", SHERD_EVICT_S3FIFO, "abc+---",   "bca"},
-    {"lru: one that is spared comes last",    SHERD_EVICT_LRU,    "abc+---",   "bca"},
-    {"sieve: ... too",                        SHERD_EVICT_SIEVE,  "abc+---",   "bca"},
-    {"lru: in their order",                   SHERD_EVICT_LRU,    "abcd--",    "ab" },
-    {"lru: read once, it has another round",  SHERD_EVICT_LRU,    "abca--",    "bc" },
-    {"sieve: in their order",                 SHERD_EVICT_SIEVE,  "abcd--",    "ab" },
-    {"sieve: read once, it stays in place",   SHERD_EVICT_SIEVE,  "abca---",   "bca"},
-    {"sieve: the hand goes on where it was",  SHERD_EVICT_SIEVE,  "abcda-e--", "bcd"},
+    {"s3fifo: in their order",                SHERD_EVICT_S3FIFO, "abcd--",        "ab" },
+    {"s3fifo: read twice, it stays",          SHERD_EVICT_S3FIFO, "abcaa--",       "bc" },
+    {"s3fifo: read once, it goes",            SHERD_EVICT_S3FIFO, "abca-",         "a"  },
+    {"s3fifo: one that is spared comes last", SHERD_EVICT_S3FIFO, "abc+---",       "bca"},
+    {"lru: one that is spared comes last",    SHERD_EVICT_LRU,    "abc+---",       "bca"},
+    {"sieve: ... too",                        SHERD_EVICT_SIEVE,  "abc+---",       "bca"},
+    {"lru: in their order",                   SHERD_EVICT_LRU,    "abcd--",        "ab" },
+    {"lru: read once, it has another round",  SHERD_EVICT_LRU,    "abca--",        "bc" },
+    {"sieve: in their order",                 SHERD_EVICT_SIEVE,  "abcd--",        "ab" },
+    {"sieve: read once, it stays in place",   SHERD_EVICT_SIEVE,  "abca---",       "bca"},
+    {"sieve: the hand goes on where it was",  SHERD_EVICT_SIEVE,  "abcda-e--",     "bcd"},
+    {"fifo: reads do not matter",             SHERD_EVICT_FIFO,   "abcaaa---",     "abc"},
+    {"lfu: the rarest goes first",            SHERD_EVICT_LFU,    "abcaaacc---",   "bca"},
+    {"lfu: recency does not matter",          SHERD_EVICT_LFU,    "aaaaabbbbcc--", "cb" },
+    {"lfu: it remembers a key that went",     SHERD_EVICT_LFU,    "aaa-abb-",      "ab" },
 };
 
 static void run_row(void **state)
@@ -127,7 +136,7 @@ static void a_round_of_tidying_leaves_most_keys_once(void **state)
     uint64_t hash;
 
     (void)state;
-    for (int policy = SHERD_EVICT_S3FIFO; policy <= SHERD_EVICT_SIEVE; policy++) {
+    for (int policy = SHERD_EVICT_S3FIFO; policy <= SHERD_EVICT_FIFO; policy++) {
         begin((enum sherd_evict_policy)policy, KEYS);
         for (unsigned i = 0; i < TIMES * FEW; i++) {
             c.held[i % FEW] = false;
@@ -186,11 +195,13 @@ static double hit_ratio(enum sherd_evict_policy policy)
 static void the_better_ones_are_better(void **state)
 {
     double s3fifo = hit_ratio(SHERD_EVICT_S3FIFO), lru = hit_ratio(SHERD_EVICT_LRU);
-    double sieve = hit_ratio(SHERD_EVICT_SIEVE);
+    double sieve = hit_ratio(SHERD_EVICT_SIEVE), lfu = hit_ratio(SHERD_EVICT_LFU);
+    double fifo = hit_ratio(SHERD_EVICT_FIFO);
 
     (void)state;
-    printf("hits of 100: s3fifo %.2f, lru %.2f, sieve %.2f\n", 100 * s3fifo, 100 * lru,
-           100 * sieve);
+    printf("hits of 100: s3fifo %.2f, lru %.2f, sieve %.2f, lfu %.2f, fifo %.2f\n", 100 * s3fifo,
+           100 * lru, 100 * sieve, 100 * lfu, 100 * fifo);
+    assert_true(lfu > lru && lru > fifo);
     assert_true(lru > 0.5);
     assert_true(s3fifo >= lru);
     assert_true(sieve >= lru - 0.01);
@@ -200,7 +211,7 @@ static void the_better_ones_are_better(void **state)
 static void queues_shrink_as_their_keys_go(void **state)
 {
     static const enum sherd_evict_policy policies[] = {SHERD_EVICT_S3FIFO, SHERD_EVICT_LRU,
-                                                       SHERD_EVICT_SIEVE};
+                                                       SHERD_EVICT_SIEVE, SHERD_EVICT_FIFO};
     const struct sherd_evict *e = &c.queues;
 
     (void)state;
