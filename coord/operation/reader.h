@@ -35,6 +35,7 @@ struct sherd_reader {
     uint32_t failed;   /* STALE, connection lost, passed by */
     uint32_t stale;    /* know a newer epoch */
     uint32_t denied;   /* refused for lack of rights */
+    uint32_t hot;      /* have a copy of their shard in memory (SHERD_ANSWER_HOT) */
     bool met_damage;   /* a shard may come the next time (SHERD_ANSWER_DAMAGED) */
     /* These two last from round to round: zero them before the first. */
     uint8_t stuck_rounds;             /* in a row, that only who was not heard could have settled */

@@ -80,6 +80,16 @@ static void add_outcomes(struct sherd_metrics *m, const json_t *operation)
     sherd_metrics_add(m, SHERD_METRIC_MISSES, SHERD_LABELS(ns), number(at(outcomes, "NOT_FOUND")));
 }
 
+static void add_hot(struct sherd_metrics *m, const char *ns, const json_t *hot)
+{
+    add(m, SHERD_METRIC_HOT_USED, SHERD_LABELS(ns), at(hot, "bytes"));
+    add(m, SHERD_METRIC_HOT_CAPACITY, SHERD_LABELS(ns), at(hot, "bytes_max"));
+    add(m, SHERD_METRIC_HOT_HITS, SHERD_LABELS(ns), at(hot, "hits"));
+    add(m, SHERD_METRIC_HOT_MISSES, SHERD_LABELS(ns), at(hot, "misses"));
+    add(m, SHERD_METRIC_HOT_PROMOTIONS, SHERD_LABELS(ns), at(hot, "promotions"));
+    add(m, SHERD_METRIC_HOT_DEMOTIONS, SHERD_LABELS(ns), at(hot, "demotions"));
+}
+
 static void add_namespace(struct sherd_metrics *m, const json_t *ns)
 {
     const char *const *labels = SHERD_LABELS(text_at(ns, "name"), text_at(ns, "tier"));
@@ -87,6 +97,7 @@ static void add_namespace(struct sherd_metrics *m, const json_t *ns)
     add(m, SHERD_METRIC_NAMESPACE_KEYS, labels, at(ns, "keys"));
     add(m, SHERD_METRIC_NAMESPACE_STORED, labels, at(ns, "stored_bytes"));
     add(m, SHERD_METRIC_NAMESPACE_HELD, labels, at(ns, "held_bytes"));
+    add_hot(m, text_at(ns, "name"), at(ns, "hot"));
     if (number(at(ns, "quota_bytes")) > 0)
         add(m, SHERD_METRIC_NAMESPACE_QUOTA, SHERD_LABELS(text_at(ns, "name"), text_at(ns, "kind")),
             at(ns, "quota_bytes"));

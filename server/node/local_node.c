@@ -144,6 +144,17 @@ static int open_memory(struct sherd_local_node *node, const struct sherd_conf *c
     return sherd_metadata_sync(&node->metadata); /* which tells the generation */
 }
 
+static bool open_hot(struct sherd_local_node *node)
+{
+    struct sherd_hot *hot = node->stores.tiers.hot = sherd_hot_new(node->stores.main);
+
+    if (hot)
+        sherd_hot_follow(hot, &node->partitions.namespaces);
+    else
+        log_error("no memory left");
+    return hot != NULL;
+}
+
 static int open_stores(struct sherd_local_node *node, const struct sherd_conf *conf,
                        const struct sherd_credential *credential, uint64_t budget_bytes)
 {
@@ -159,6 +170,7 @@ static int open_stores(struct sherd_local_node *node, const struct sherd_conf *c
     sherd_metadata_expect_disk(&node->metadata, conf->accepts_old_store);
     rc = open_lmdb(node, conf);
     if (rc < 0) return rc;
+    if (!open_hot(node)) return -ENOMEM;
     if (node->metadata.map &&
         sherd_state_dir_check_cluster(conf, credential, node->partitions.cluster) < 0)
         return -EXDEV;

@@ -99,8 +99,10 @@ static struct sherd_store *begin_change(struct sherd_records *records,
                                         const struct sherd_store_key *key)
 {
     const struct sherd_partition_state *state = &records->partitions->states[key->partition];
+    struct sherd_hot *hot = sherd_stores_hot(records->stores, key->partition);
 
     if (sherd_partition_state_is_frozen(state)) return NULL;
+    if (hot) sherd_hot_drop(hot, key);
     if (state->outgoing != 0) sherd_dirty_add(&records->dirty[key->partition], key->hash);
     return sherd_stores_of(records->stores, key->partition);
 }

@@ -30,6 +30,15 @@ static inline struct sherd_store *sherd_stores_memory(const struct sherd_stores 
     return stores->main->ops->limit ? stores->main : NULL;
 }
 
+/* Where copies of a partition's records may be, or NULL if its namespace keeps none. */
+static inline struct sherd_hot *sherd_stores_hot(const struct sherd_stores *stores,
+                                                 uint16_t partition)
+{
+    struct sherd_hot *hot = stores->tiers.hot;
+
+    return hot && sherd_hot_stats(hot, partition) ? hot : NULL;
+}
+
 /* What records may take of `max_memory`: half at least. The rest is what a server takes beside
  * them once it evicts and repairs. */
 static inline uint64_t sherd_stores_capacity(uint64_t max_memory)
@@ -50,6 +59,7 @@ static inline bool sherd_stores_has_undecided(const struct sherd_stores *stores,
 /* Closes those that are open. */
 static inline void sherd_stores_close(struct sherd_stores *stores)
 {
+    sherd_hot_free(stores->tiers.hot);
     if (stores->main) stores->main->ops->close(stores->main);
     if (stores->tiers.memory) stores->tiers.memory->ops->close(stores->tiers.memory);
 }

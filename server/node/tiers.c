@@ -4,6 +4,7 @@ void sherd_tiers_assign(struct sherd_tiers *t, const struct sherd_partitions *al
 {
     if (!t->memory) return;
     t->memory->hash_seed = all->cluster;
+    if (t->hot) sherd_hot_follow(t->hot, &all->namespaces);
     t->is_used = false;
     for (unsigned p = 0; p < SHERD_PARTITIONS; p++) {
         const struct sherd_namespace *ns =

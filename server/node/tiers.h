@@ -12,11 +12,13 @@
 #define SHERD_SERVER_NODE_TIERS_H
 
 #include "coord/replica/partition.h"
+#include "server/store/hot.h"
 #include "server/store/store.h"
 
 struct sherd_tiers {
     struct sherd_store *memory;
-    bool is_used; /* some partition is in `memory` */
+    struct sherd_hot *hot; /* copies of records on disk, which share the memory with that store */
+    bool is_used;          /* some partition is in `memory` */
     bool is_in_memory[SHERD_PARTITIONS];
     struct sherd_tier_partition {
         uint32_t incarnation;               /* of the slot that its records belong to; 0: none */

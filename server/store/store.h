@@ -179,6 +179,10 @@ struct sherd_store_ops {
     /* Changes max_bytes of a store on disk. What is there stays. NULL: it has no files. */
     void (*limit_files)(struct sherd_store *s, uint64_t max_bytes);
 
+    /* A number that changes whenever records of the partition change other than by apply() and
+     * strip(): when it is dropped, or a sync() fails. NULL in a store in memory. */
+    uint64_t (*generation)(const struct sherd_store *s, uint16_t partition);
+
     /* The next five are for stores in memory; NULL: this one has none of them. */
 
     /* Changes bytes_max; for ordinary values it counts as `withheld` less. What is there stays. */

@@ -26,6 +26,7 @@ struct sherd_lmdb {
     struct sherd_lmdb_prefetch prefetch;
     struct sherd_lmdb_turn turn;
     bool was_written; /* a record was changed or dropped in this turn */
+    uint32_t failed_syncs;
 
     /* What views point to. A handle is the address of a byte of `handles`. */
     uint8_t handles[SHERD_ENTRIES_MAX];
@@ -477,9 +478,17 @@ static int lmdb_sync(struct sherd_store *s)
     if (m->was_written) m->turn.written_us = sherd_clock_now_us();
     m->was_written = false;
     rc = sherd_lmdb_turn_sync(&m->turn);
+    if (rc < 0) m->failed_syncs++;
     if (rc == 0 && (sherd_lmdb_turn_is_idle(&m->turn) || sherd_lmdb_space_is_short(&m->space)))
         sherd_lmdb_shrink_if_due(&m->turn, false);
     return rc;
+}
+
+static uint64_t lmdb_generation(const struct sherd_store *s, uint16_t partition)
+{
+    const struct sherd_lmdb *m = (const struct sherd_lmdb *)s;
+
+    return (uint64_t)m->failed_syncs << 32 | (uint32_t)m->metadata.now.parts[partition].generation;
 }
 
 static int lmdb_fault(const struct sherd_store *s)
@@ -562,6 +571,7 @@ const struct sherd_store_ops sherd_lmdb_ops = {
     .sync = lmdb_sync,
     .fault = lmdb_fault,
     .limit_files = lmdb_limit_files,
+    .generation = lmdb_generation,
     .has_undecided = lmdb_has_undecided,
     .shards = lmdb_shards,
     .stats = lmdb_stats,

@@ -1,0 +1,87 @@
+#!/bin/sh
+# hot_shards.sh: copies in memory keep to their share, are never stale, and hide no damage.
+# shellcheck source=tests/cluster/harness/lib.sh
+. "$(dirname "$0")/../harness/lib.sh"
+
+holds() { # a condition in Python on `hot`, the figures of the namespace
+    curl -sS --noproxy '*' "http://127.0.0.1:$((base_port + 4))/nodes" | python3 -c '
+import json, sys
+stats = json.load(sys.stdin)["nodes"][0]["stats"]
+hot = [ns.get("hot") for ns in stats["namespaces"] if ns["name"] == "warm"][0]
+print(hot, "resident", stats["rss_bytes"], file=sys.stderr)
+sys.exit(not eval(sys.argv[1]))' "$1"
+}
+
+has() { # KEY VALUE
+    expect 0 sherd -n warm get "$1" --timeout 30000
+    [ "$(cat "$out")" = "$2" ] || fail "$1 is '$(head -c 80 "$out")', and not '$2'"
+}
+
+SHERD_SERVER=$(faulty "$SHERD_SERVER")
+cluster_up --nodes 1 --code 1+0 --store disk --max-memory 64MiB --gateway
+expect 0 sherd ns create warm --hot 25% --code 1+0
+mkdir "$work/files"
+head -c 60000000 /dev/urandom | split -b 100000 -a 2 - "$work/files/"
+expect 0 sherd -n warm import "$work/files"
+
+echo '== four times the share is read'
+for _ in 1 2; do expect 0 sherd -n warm verify "$work/files"; done
+expect 0 holds '12 << 20 < hot["bytes"] <= hot["bytes_max"] <= 16 << 20 and hot["hits"] > 100'
+cat "$err"
+
+echo '== every kind of change is seen'
+for i in 1 2 3; do
+    expect 0 sherd -n warm set fruit "apple$i"
+    for _ in 1 2 3 4; do has fruit "apple$i"; done
+done
+until_it_prints memory+disk sherd -n warm where fruit
+expect 0 sherd -n warm append fruit s
+has fruit apple3s
+expect 0 sherd -n warm del fruit
+expect 1 sherd -n warm get fruit
+
+echo '== a failed sync takes the copies with it'
+expect 0 sherd -n warm set fruit plum
+has fruit plum
+echo EIO >"$work/fault"
+! sherd -n warm set other thing --timeout 500 2>"$err" || fail "the disk does not fail"
+rm "$work/fault"
+until_it_works sherd -n warm set other thing
+expect 0 sherd -n warm where fruit
+! grep -q memory "$out" || fail "a copy has outlived the failure"
+has fruit plum
+
+echo '== the share shrinks, ends, and is kept over a restart'
+expect 0 sherd -n warm verify "$work/files"
+expect 0 sherd ns set warm --hot 5%
+until_it_works holds '0 < hot["bytes"] <= 3400000'
+expect 0 sherd ns set warm --hot 0
+until_it_works holds 'hot is None'
+expect 0 sherd ns set warm --hot 25%
+node kill 0
+node start 0
+has fruit plum
+until_it_prints memory+disk sherd -n warm where fruit
+
+echo '== the scrub reads the disk, and not the copy'
+expect 0 sherd -n warm set marked "$(printf 'MARKMARK%02000d' 0)"
+expect 0 sherd -n warm get marked
+until_it_prints memory+disk sherd -n warm where marked
+expect 0 sherd config set scrub_rate 0
+python3 - "$cluster"/node-0.state/store-0 <<'PY' || fail "the shard is not on disk"
+import pathlib, sys
+found = [(p, p.read_bytes().find(b"MARKMARK")) for p in pathlib.Path(sys.argv[1]).rglob("*") if p.is_file()]
+found = [(p, at) for p, at in found if at >= 0]
+for path, at in found:
+    with open(path, "r+b") as file:
+        file.seek(at)
+        file.write(b"x")
+sys.exit(not found)
+PY
+expect 0 sherd -n warm get marked
+prints MARKMARK
+expect 0 sherd config set scrub_rate 1GiB
+for _ in 1 2; do # A round may have just ended, and the next begins a minute later.
+    (until_it_works holds 'stats["store"]["damaged"]["shards"] == 1') 2>/dev/null && exit 0
+done
+fail "the scrub does not find the damage"
