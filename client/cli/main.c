@@ -71,6 +71,8 @@ static const struct cli_command *const commands[] = {
     &cli_du,
     &cli_recover,
     &cli_explain,
+    &cli_where,
+    &cli_alloc,
     &cli_ns_list,
     &cli_ns_show,
     &cli_ns_create,

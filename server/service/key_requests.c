@@ -172,6 +172,51 @@ static void note_answer(struct sherd_key_requests *k, const struct sherd_request
     if (a->kind == SHERD_ACK && is_new_loss(k, r)) k->counters->lost_values++;
 }
 
+/* Only a user's plain READ may be served from a hot copy. Checks and repairs read the disk. */
+static struct sherd_hot *hot_for(const struct sherd_key_requests *k, const struct sherd_request *r)
+{
+    if (r->kind != SHERD_READ || (r->flags & (SHERD_CHECK | SHERD_SUSPECT | SHERD_UNNOTICED)))
+        return NULL;
+    return sherd_stores_hot(k->stores, r->partition);
+}
+
+/* Where a record came from. */
+struct source {
+    bool is_hot;
+    zmq_msg_t *hot_frame;
+    uint8_t flags; /* for an answer with entries */
+};
+
+static int load_record(struct sherd_key_requests *k, const struct sherd_request *r,
+                       const struct sherd_store_key *key, struct sherd_record *record,
+                       struct source *source)
+{
+    struct sherd_store *store = sherd_stores_of(k->stores, r->partition);
+    struct sherd_hot *hot = hot_for(k, r);
+    bool sends = (r->flags & SHERD_WITH_SHARD) != 0;
+
+    source->is_hot = hot && sherd_hot_read(hot, key, sends, record, &source->hot_frame);
+    if (source->is_hot) return 0;
+
+    int rc = sherd_records_load(k->records, key, must_load_shards(k, r), record);
+
+    if (rc < 0 || record->count == 0) return rc;
+    if (store->unreadable != 0) source->flags |= SHERD_ANSWER_DAMAGED;
+    if (hot && sends)
+        sherd_hot_offer(hot, key, record, store->ops->frame(store, record->entries[0].handle));
+    if (r->kind != SHERD_READ || (r->flags & SHERD_CHECK) == 0) return 0;
+    hot = sherd_stores_hot(k->stores, r->partition);
+    if (hot && sherd_hot_check(hot, key)) source->flags |= SHERD_ANSWER_HOT;
+    return 0;
+}
+
+static zmq_msg_t *frame_of(struct sherd_store *store, const struct source *source,
+                           const struct sherd_entry *e)
+{
+    if (source->is_hot) return source->hot_frame;
+    return e->shard.data && e->handle ? store->ops->frame(store, e->handle) : NULL;
+}
+
 /* Returns whether it was acknowledged. */
 static bool on_key(struct sherd_key_requests *k, struct sherd_request *r, bool is_local,
                    zmq_msg_t *frame, struct sherd_router_reply *reply)
@@ -196,10 +241,11 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     struct sherd_answer answer;
     zmq_msg_t *framed[SHERD_ENTRIES_MAX];
     struct sherd_cached cached;
+    struct source source = {0};
     enum sherd_space space;
     int rc;
 
-    if (sherd_records_load(k->records, &key, must_load_shards(k, r), &record) < 0) return false;
+    if (load_record(k, r, &key, &record, &source) < 0) return false;
     sherd_collect_fill_env(state, r->key, &env);
     if (must_load_shards(k, r))
         reply->checked_bytes += sherd_entries_shard_bytes(record.entries, record.count);
@@ -211,7 +257,7 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     if (is_watched) before = record;
     if (may_commit) stood = sherd_last_commit_of(&record);
     sherd_participant_step(&env, r, &record, &change, &answer);
-    if (answer.entry_count > 0 && store->unreadable != 0) answer.flags |= SHERD_ANSWER_DAMAGED;
+    if (answer.entry_count > 0) answer.flags |= source.flags;
     if (sherd_change_is_any(&change) && (rc = keep_change(k, &key, &record, &change, frame)) < 0) {
         /* not stored, so not answered: the sender's deadline decides */
         if (rc == -ENOMEM)
@@ -238,9 +284,7 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     if (answer.entry_count > 0 && reply->buffer.size + SHERD_SHARD_INLINE_MAX > k->budget->copied)
         answer.flags |= SHERD_ANSWER_FRAMED;
     for (uint8_t i = 0; i < answer.entry_count; i++)
-        framed[i] = answer.entries[i].shard.data && answer.entries[i].handle
-                        ? store->ops->frame(store, answer.entries[i].handle)
-                        : NULL;
+        framed[i] = frame_of(store, &source, &answer.entries[i]);
     sherd_replies_add(k->replies, r, &answer, framed, reply);
     return answer.kind == SHERD_ACK;
 }
@@ -334,7 +378,8 @@ void sherd_key_requests_locate(const struct sherd_key_requests *k, struct sherd_
             continue;
         }
         requests[found] = r;
-        keys[found++] = (struct sherd_store_key){r->partition, r->key_hash, r->key};
+        keys[found] = (struct sherd_store_key){r->partition, r->key_hash, r->key};
+        if (!hot_for(k, r) || !sherd_hot_has(hot_for(k, r), &keys[found])) found++;
     }
     for (size_t i = 0; i < found; i++) /* only now: the states are on their way */
         with_shards[i] = will_load_shards(k, requests[i], reply);

@@ -10,6 +10,16 @@ static bool is_visible(const struct sherd_namespace *ns, const struct sherd_righ
     return ns->k != 0 && sherd_rights_may_see(rights, (struct sherd_bytes){key, size});
 }
 
+/* NULL unless the namespace keeps hot shards on this node. */
+static json_t *hot_json(const struct sherd_hot_stats *hot)
+{
+    if (!hot) return NULL;
+    return json_pack("{s:I,s:I,s:I,s:I,s:I,s:I,s:I}", "shards", (json_int_t)hot->shards, "bytes",
+                     (json_int_t)hot->bytes, "bytes_max", (json_int_t)hot->bytes_max, "hits",
+                     (json_int_t)hot->hits, "misses", (json_int_t)hot->misses, "promotions",
+                     (json_int_t)hot->promotions, "demotions", (json_int_t)hot->demotions);
+}
+
 static json_t *describe(const struct sherd_namespace *ns, const struct sherd_partitions *partitions,
                         const struct sherd_stores *stores)
 {
@@ -31,13 +41,13 @@ static json_t *describe(const struct sherd_namespace *ns, const struct sherd_par
         voter_shards += shards.count;
         voter_bytes += shards.bytes;
     }
-    return json_pack("{s:s,s:s,s:s,s:i,s:i,s:I,s:I,s:I,s:I,s:{s:I,s:I,s:I}}", "name", ns->name,
-                     "kind", ns->kind == SHERD_CACHE ? "cache" : "store", "tier",
-                     is_in_memory ? "memory" : "disk", "k", ns->k, "m", ns->m, "keys",
-                     (json_int_t)keys, "held_bytes", (json_int_t)held_bytes, "stored_bytes",
-                     (json_int_t)stored_bytes, "quota_bytes", (json_int_t)ns->quota_bytes, "voter",
-                     "slots", (json_int_t)voter_slots, "shards", (json_int_t)voter_shards, "bytes",
-                     (json_int_t)voter_bytes);
+    return json_pack(
+        "{s:s,s:s,s:s,s:i,s:i,s:I,s:I,s:I,s:I,s:{s:I,s:I,s:I},s:o*}", "name", ns->name, "kind",
+        ns->kind == SHERD_CACHE ? "cache" : "store", "tier", is_in_memory ? "memory" : "disk", "k",
+        ns->k, "m", ns->m, "keys", (json_int_t)keys, "held_bytes", (json_int_t)held_bytes,
+        "stored_bytes", (json_int_t)stored_bytes, "quota_bytes", (json_int_t)ns->quota_bytes,
+        "voter", "slots", (json_int_t)voter_slots, "shards", (json_int_t)voter_shards, "bytes",
+        (json_int_t)voter_bytes, "hot", hot_json(sherd_hot_stats(stores->tiers.hot, ns->first)));
 }
 
 json_t *sherd_namespace_stats_json(const struct sherd_partitions *partitions,

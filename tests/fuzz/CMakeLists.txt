@@ -61,6 +61,7 @@ set_source_files_properties(${cli_sources} PROPERTIES
   COMPILE_OPTIONS "-include;${CMAKE_CURRENT_SOURCE_DIR}/world_names.h")
 sherd_add_fuzz(cli RUNS 1000
   SOURCES cli_cluster.c cli_world.c ${cli_sources} ${PROJECT_SOURCE_DIR}/client/api/version.c
+    ${PROJECT_SOURCE_DIR}/client/api/control/where.c
     ${PROJECT_SOURCE_DIR}/client/value/attributes.c
     ${PROJECT_SOURCE_DIR}/client/access/roster.c ${PROJECT_SOURCE_DIR}/client/access/user.c
   LINKS sherd_coord sherd_ecc PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::CZMQ PkgConfig::JANSSON

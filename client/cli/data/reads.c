@@ -6,9 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/base/location_json.h"
 #include "client/cli/commands.h"
 #include "client/cli/data/large.h"
-#include "coord/base/quorum.h"
+#include "client/cli/data/where.h"
 
 /* What each command does with a finished operation that has found a value. */
 typedef int show_result(const struct cli *cli, const struct cli_session *s,
@@ -356,13 +357,6 @@ static int show_attrs(const struct cli *cli, const struct cli_session *s, const 
 
 /* ---- explain ---- */
 
-static const char *const slot_states[] = {
-    [SHERD_SLOT_VACANT] = "vacant",     [SHERD_SLOT_SILENT] = "silent",
-    [SHERD_SLOT_MISSING] = "missing",   [SHERD_SLOT_BROKEN] = "broken",
-    [SHERD_SLOT_PREPARED] = "prepared", [SHERD_SLOT_HELD] = "held",
-    [SHERD_SLOT_SHED] = "shed",
-};
-
 static const char *const slot_texts[] = {
     [SHERD_SLOT_VACANT] = "no node holds this slot now",
     [SHERD_SLOT_SILENT] = "its node does not answer",
@@ -373,91 +367,27 @@ static const char *const slot_texts[] = {
     [SHERD_SLOT_SHED] = "parity that went, as the cache has little room",
 };
 
-static size_t state_of(const struct sherd_slot_info *slot)
+static void print_slots(const struct sherd_location *l)
 {
-    return slot->state < LEN(slot_states) ? slot->state : SHERD_SLOT_SILENT;
-}
-
-static unsigned slots_of(const struct sherd_op *op)
-{
-    return op->slot_count < LEN(op->slots) ? op->slot_count : (unsigned)LEN(op->slots);
-}
-
-static unsigned held_of(const struct sherd_op *op)
-{
-    unsigned held = 0;
-
-    for (unsigned i = 0; i < slots_of(op); i++) {
-        size_t state = state_of(&op->slots[i]);
-        if (state == SHERD_SLOT_HELD || state == SHERD_SLOT_PREPARED) held++;
-    }
-    return held;
-}
-
-/* How many more nodes may be lost until the value cannot be read: k shards must stay, and so many
- * voters that they meet every write quorum. */
-static unsigned survives(const struct sherd_op *op)
-{
-    unsigned held = held_of(op), voters = 0, answered = 0, spare_shards, spare_voters;
-    struct sherd_quorum quorum;
-
-    for (unsigned i = 0; i < slots_of(op); i++) {
-        const struct sherd_slot_info *slot = &op->slots[i];
-        if (slot->learner || state_of(slot) == SHERD_SLOT_VACANT) continue;
-        voters++;
-        if (state_of(slot) != SHERD_SLOT_SILENT) answered++;
-    }
-    quorum = sherd_quorum_of((uint8_t)voters, op->k);
-    spare_shards = held > op->k ? held - op->k : 0;
-    spare_voters = answered + quorum.q > voters + 1 ? answered + quorum.q - voters - 1 : 0;
-    return spare_shards < spare_voters ? spare_shards : spare_voters;
-}
-
-static const char *kind_of(const struct sherd_op *op, const struct sherd_slot_info *slot)
-{
-    return slot->slot < op->k ? "data" : "parity";
-}
-
-static json_t *json_of_slots(const struct sherd_op *op)
-{
-    json_t *list = json_array();
-
-    for (unsigned i = 0; i < slots_of(op); i++) {
-        const struct sherd_slot_info *slot = &op->slots[i];
-        json_t *row =
-            json_pack("{s:i, s:s, s:s, s:b}", "slot", (int)slot->slot, "kind", kind_of(op, slot),
-                      "state", slot_states[state_of(slot)], "learner", (int)slot->learner);
-        if (state_of(slot) != SHERD_SLOT_VACANT)
-            json_object_set_new(row, "node", json_integer(slot->node));
-        json_array_append_new(list, row);
-    }
-    return list;
-}
-
-static void print_slots(const struct sherd_op *op)
-{
-    for (unsigned i = 0; i < slots_of(op); i++) {
-        const struct sherd_slot_info *slot = &op->slots[i];
+    for (const struct sherd_slot_info *slot = l->slots; slot < l->slots + l->slot_count; slot++) {
         char node[16] = "-";
-        if (state_of(slot) != SHERD_SLOT_VACANT) snprintf(node, sizeof(node), "%u", slot->node);
-        printf("  slot %-2u  %-6s node %-3s  %-9s %s%s\n", slot->slot, kind_of(op, slot), node,
-               slot_states[state_of(slot)], slot_texts[state_of(slot)],
+
+        if (slot->state != SHERD_SLOT_VACANT) snprintf(node, sizeof(node), "%u", slot->node);
+        printf("  slot %-2u  %-6s node %-3s  %-9s %s%s\n", slot->slot,
+               sherd_location_kind(l, slot->slot), node, sherd_slot_state_name(slot->state),
+               slot->state < LEN(slot_texts) ? slot_texts[slot->state] : "",
                slot->learner ? "; is being rebuilt" : "");
     }
 }
 
-static json_t *json_of_explain(const struct cli_session *s, const struct sherd_op *op)
+static json_t *json_of_explain(const struct cli_session *s, const struct sherd_op *op,
+                               const struct sherd_location *location)
 {
     json_t *out = json_of(s, op, op->size);
 
-    json_object_set_new(out, "partition", json_integer(op->partition));
-    json_object_set_new(out, "k", json_integer(op->k));
-    json_object_set_new(out, "m", json_integer((json_int_t)op->slot_count - op->k));
     json_object_set_new(out, "compress", json_string(op->compressed ? "lz4" : "none"));
     json_object_set_new(out, "large", json_boolean(op->large != 0));
-    json_object_set_new(out, "shards_held", json_integer(held_of(op)));
-    json_object_set_new(out, "survives", op->large ? json_null() : json_integer(survives(op)));
-    json_object_set_new(out, "slots", json_of_slots(op));
+    json_object_update_new(out, sherd_location_json(location, false));
     return out;
 }
 
@@ -465,8 +395,10 @@ static int show_explain(const struct cli *cli, const struct cli_session *s,
                         const struct sherd_op *op)
 {
     char version[SHERD_VERSION_TEXT_SIZE], key[CLI_SHOWN_SIZE], text[CLI_COUNT_TEXT];
+    struct sherd_location location;
 
-    if (cli->options.json) return cli_print_json(json_of_explain(s, op));
+    if (sherd_where_of(op, &location) != SHERD_OK) return cli_session_fail(cli, s, op);
+    if (cli->options.json) return cli_print_json(json_of_explain(s, op, &location));
     sherd_version_format(op->result.version, version);
     printf("key        %s\nversion    %s\nsize       %s\npartition  %u\n",
            cli_show(key, op->key, SHERD_KEY_MAX), version, cli_show_count(text, op->size, "byte"),
@@ -474,13 +406,8 @@ static int show_explain(const struct cli *cli, const struct cli_session *s,
     if (op->compressed) puts("compressed lz4");
     if (left_ms_of(s, op) >= 0)
         printf("expires    in %lld s\n", (long long)left_ms_of(s, op) / 1000);
-    print_slots(op);
-    if (op->large)
-        puts("that is said of the entry that names the value, not of its chunks, which lie "
-             "elsewhere");
-    else
-        printf("%u of %u shards held, %u needed: readable after the loss of %s\n", held_of(op),
-               slots_of(op), op->k, cli_show_count(text, survives(op), "more node"));
+    print_slots(&location);
+    cli_print_survival(&location);
     return CLI_OK;
 }
 

@@ -168,6 +168,16 @@ static enum sherd_slot_state state_of(const struct sherd_operation *op, uint8_t 
     return state;
 }
 
+static enum sherd_level level_of(const struct sherd_operation *op, uint8_t slot)
+{
+    const struct sherd_namespace *ns = sherd_namespaces_of_key(&op->map->namespaces, op->key);
+
+    if (!ns || !sherd_slots_has(op->reader.answers.heard, slot)) return SHERD_LEVEL_NONE;
+    if (ns->tier == SHERD_TIER_MEMORY || !op->map->nodes[op->partition->node[slot]].has_disk)
+        return SHERD_LEVEL_MEMORY;
+    return sherd_slots_has(op->reader.hot, slot) ? SHERD_LEVEL_BOTH : SHERD_LEVEL_DISK;
+}
+
 static void fill_slots(const struct sherd_run *run, struct sherd_op *op)
 {
     const struct sherd_partition *p = run->op.partition;
@@ -184,6 +194,7 @@ static void fill_slots(const struct sherd_run *run, struct sherd_op *op)
             .slot = i,
             .state = (uint8_t)state,
             .learner = sherd_slots_has(p->learners, i),
+            .level = state == SHERD_SLOT_VACANT ? SHERD_LEVEL_NONE : (uint8_t)level_of(&run->op, i),
         };
         if (state == SHERD_SLOT_HELD || state == SHERD_SLOT_PREPARED) op->shards_held++;
     }
