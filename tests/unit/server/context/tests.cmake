@@ -1,0 +1,1 @@
+sherd_add_test(unit context LINKS sherd_server_core)
