@@ -1,7 +1,7 @@
-# sherd-bench: a user of the public headers alone, and of the codec.
+# sherd-bench: a user of the public headers alone, and of the codec and the planner.
 sherd_sources(sources . load cluster baseline report s3)
 list(FILTER sources EXCLUDE REGEX "/(store|etcd|etcd_absent)\\.c$")
-add_executable(sherd_bench ${sources}
+add_executable(sherd_bench ${sources} balance/model.c balance/simulate.c
   ../client/base/conf_values.c) # sizes, durations and codes are spelt as everywhere else
 # What it needs to talk to etcd. conf/install-deps.sh --compare installs it.
 pkg_check_modules(NGHTTP2 IMPORTED_TARGET libnghttp2)
@@ -13,7 +13,7 @@ else()
 endif()
 set_target_properties(sherd_bench PROPERTIES OUTPUT_NAME sherd-bench)
 target_include_directories(sherd_bench PRIVATE ${PROJECT_SOURCE_DIR}) # "bench/report/histogram.h"
-target_link_libraries(sherd_bench PRIVATE sherd_flags sherd sherd_ecc
+target_link_libraries(sherd_bench PRIVATE sherd_flags sherd sherd_coord sherd_ecc
   PkgConfig::CURL PkgConfig::MD PkgConfig::ISAL PkgConfig::ZMQ PkgConfig::JANSSON PkgConfig::BSD Threads::Threads m)
 install(TARGETS sherd_bench COMPONENT cli)
 

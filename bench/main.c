@@ -11,8 +11,8 @@
 #include "client/base/standard.h"
 
 static const struct bench_command *const commands[] = {
-    &bench_load,  &bench_run,     &bench_compare, &bench_update, &bench_rebuild, &bench_held,
-    &bench_codec, &bench_ceiling, &bench_s3,      &bench_suite,  &bench_report};
+    &bench_load,  &bench_run,     &bench_compare,  &bench_update, &bench_rebuild, &bench_held,
+    &bench_codec, &bench_ceiling, &bench_simulate, &bench_s3,     &bench_suite,   &bench_report};
 
 static uint64_t read_clock(clockid_t clock)
 {

@@ -91,6 +91,28 @@
       "How often this server has seen a new keeper take over. Only candidates see that.") \
     X(LEASE_REACHABLE, gauge, "sherd_lease_reachable", "backend", \
       "1 if this server can use the keeper's lease and state. Absent unless it is a candidate.") \
+    X(NODE_BUSY, gauge, "sherd_node_busy_ratio", "", \
+      "How busy this node was in the last second, from 0 to 1.") \
+    X(NODE_FULL, gauge, "sherd_node_full_ratio", "", \
+      "The used share of this node's fuller tier, without caches.") \
+    X(HOST_CPU, gauge, "sherd_host_cpu_ratio", "", \
+      "The use of the processors that this server may run on, or of their quota.") \
+    X(HOST_CPUS, gauge, "sherd_host_cpus", "", \
+      "The processors that this server may use.") \
+    X(HOST_MEMORY_USED, gauge, "sherd_host_memory_used_bytes", "", \
+      "Memory in use on the host, or in the control group.") \
+    X(HOST_MEMORY_TOTAL, gauge, "sherd_host_memory_total_bytes", "", \
+      "Memory of the host, or the limit of the control group.") \
+    X(HOST_DISK_USED, gauge, "sherd_host_disk_used_bytes", "", \
+      "Used space in the file system of state_dir.") \
+    X(HOST_DISK_TOTAL, gauge, "sherd_host_disk_total_bytes", "", \
+      "Used and available space in that file system.") \
+    X(HOST_DISK_BUSY, gauge, "sherd_host_disk_busy_ratio", "", \
+      "The share of the last second in which its device worked.") \
+    X(HOST_NETWORK_IN, gauge, "sherd_host_network_in_bytes_per_second", "", \
+      "What the host received in the last second, without loopback.") \
+    X(HOST_NETWORK_OUT, gauge, "sherd_host_network_out_bytes_per_second", "", \
+      "What the host sent in the last second, without loopback.") \
     X(MAP_VERSION, gauge, "sherd_map_version", "", "The version of this node's cluster map.") \
     X(CLOCK_SKEW, gauge, "sherd_clock_skew_seconds", "", \
       "How far this node's clock is ahead of the cluster's time. Negative if it is behind.") \
