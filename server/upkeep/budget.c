@@ -154,7 +154,7 @@ static uint64_t release(struct sherd_budget *b, const struct sherd_store *memory
     uint64_t began_us;
 
     if (memory) memory->ops->stats(memory, &stats);
-    sample.held = stats.bytes + stats.hole_bytes;
+    sample.held = stats.bytes + stats.hole_bytes + sherd_hot_bytes(b->stores->tiers.hot);
     if (!sherd_release_is_due(&b->release, sample)) return sample.resident;
     began_us = sherd_clock_now_us();
     sample.resident = give_back_free_pages(b);
@@ -172,9 +172,24 @@ static uint64_t trim_and_measure(struct sherd_budget *b, const struct sherd_stor
 
     resident = trim(b, resident);
     memory->ops->stats(memory, &stats);
-    b->peak = MAX(b->peak, stats.bytes + b->unread_peak);
+    b->peak = MAX(b->peak, stats.bytes + sherd_hot_bytes(b->stores->tiers.hot) + b->unread_peak);
     atomic_store(&b->signals->is_tight, is_tight(b, resident + STUCK_BYTES));
     return is_tight(b, resident) && resident > b->peak ? resident - b->peak : 0;
+}
+
+/* Hot shards get what the memory tier does not use of `left`, and half at most if there is such a
+ * tier. Returns what they take. That is withheld from the tier, so its caches make way for them. */
+static uint64_t limit_hot(const struct sherd_budget *b, uint64_t left)
+{
+    const struct sherd_tiers *tiers = &b->stores->tiers;
+    struct sherd_store_stats stats;
+    uint64_t available = left;
+
+    if (!sherd_hot_is_used(tiers->hot)) return 0;
+    tiers->memory->ops->stats(tiers->memory, &stats);
+    if (tiers->is_used) available = MIN(left - MIN(stats.bytes, left), left / 2);
+    sherd_hot_limit(tiers->hot, b->bytes, available);
+    return MIN(sherd_hot_bytes(tiers->hot), left / 2);
 }
 
 /* `max_memory` is for the whole process, of which records have half at least. The rest is kept free
@@ -187,6 +202,7 @@ static void limit_store(struct sherd_budget *b, struct sherd_store *memory, uint
     uint64_t left = MIN(b->bytes - MIN(other, half), most);
 
     left -= MIN((uint64_t)OTHER_SHARDS * b->lately.shard, left / SHARDS_SHARE);
+    left -= limit_hot(b, left);
     memory->ops->limit(memory, most, most - left);
 }
 
@@ -206,8 +222,12 @@ void sherd_budget_fit(struct sherd_budget *b)
         b->in_period = (struct sherd_largest){0, 0};
     }
     atomic_store(&b->signals->lately_size, b->lately.value);
+    if (sherd_hot_is_used(b->stores->tiers.hot)) memory = b->stores->tiers.memory;
     resident = release(b, memory, traffic);
-    if (memory) limit_store(b, memory, resident);
+    if (memory)
+        limit_store(b, memory, resident);
+    else
+        atomic_store(&b->signals->is_tight, false);
     b->unread_peak = 0;
 }
 
