@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "client/base/clock.h"
+#include "server/context/cgroup.h"
 
 enum {
     OTHER_SHARDS = 8,  /* so many large shards may be on their way in or being repaired */
@@ -30,43 +31,7 @@ enum {
     AHEAD_SHARE = 256, /* of the budget: prefaulted; well below what makes it trim again */
     AHEAD_BYTES_MAX = 1 << 20,
     COPIED_BYTES_MAX = 1 << 20, /* far below SHERD_ANSWERS_BYTES_MAX */
-    PATH_BYTES_MAX = 4096,
 };
-
-/* The limit of one control group, in whose folder `path` is; none: UINT64_MAX. */
-static uint64_t group_limit(const char *path)
-{
-    char file[PATH_BYTES_MAX + 48], text[24] = "";
-    FILE *in = NULL;
-
-    snprintf(file, sizeof(file), "/sys/fs/cgroup%s/memory.max", path);
-    in = fopen(file, "re");
-    if (!in) return UINT64_MAX;
-    if (!fgets(text, sizeof(text), in)) text[0] = '\0';
-    fclose(in);
-    return text[0] >= '0' && text[0] <= '9' ? strtoull(text, NULL, 10) : UINT64_MAX;
-}
-
-/* The least of our control group and those above it (cgroups(7), version 2). */
-static uint64_t limit_of_groups(void)
-{
-    uint64_t least = UINT64_MAX, limit;
-    char line[PATH_BYTES_MAX] = "", *path = line + 3;
-    FILE *in = fopen("/proc/self/cgroup", "re");
-
-    if (!in) return least;
-    while (fgets(line, sizeof(line), in) && strncmp(line, "0::", 3) != 0)
-        line[0] = '\0';
-    fclose(in);
-    if (line[0] == '\0') return least;
-    path[strcspn(path, "\n")] = '\0';
-    for (char *end = path + strlen(path); end; end = strrchr(path, '/')) {
-        *end = '\0';
-        limit = group_limit(path);
-        if (limit < least) least = limit;
-    }
-    return least;
-}
 
 /* What `ulimit -v` leaves for the heap, and for the map of a store on disk. Beyond it libzmq
  * aborts. */
@@ -81,7 +46,7 @@ static uint64_t limit_of_addresses(void)
 static uint64_t default_memory(void)
 {
     uint64_t pages = (uint64_t)sysconf(_SC_PHYS_PAGES), size = (uint64_t)sysconf(_SC_PAGESIZE);
-    uint64_t of_groups = limit_of_groups(), of_addresses = limit_of_addresses();
+    uint64_t of_groups = sherd_cgroup_memory("").limit, of_addresses = limit_of_addresses();
 
     return MIN(MIN(of_groups, of_addresses), pages * size) / DEFAULT_SHARE * (DEFAULT_SHARE - 1);
 }
