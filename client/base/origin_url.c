@@ -71,7 +71,7 @@ static const char *take_host(const char **text, struct sherd_origin_url *url)
     if (url->scheme == SHERD_SCHEME_FILE)
         return (size == 0 || strcmp(url->host, "localhost") == 0) && **text == '/'
                    ? NULL
-                   : "a folder needs its full path, after three slashes: file:///srv/data";
+                   : "it needs an absolute path, as in file:///srv/data";
     if (url->scheme == SHERD_SCHEME_S3)
         return is_host_name(url->host) && **text != ':'
                    ? NULL
@@ -151,8 +151,8 @@ static const char *parse_trimmed(const char *text, struct sherd_origin_url *url)
         return "it must begin with file://, http://, https://, s3://, redis:// or memcached://";
     text += strlen(schemes[url->scheme].start);
     if (memchr(text, '@', strcspn(text, "/")))
-        return "every client can read the URL, so a user or password belongs in the servers' "
-               "origin_credentials";
+        return "it must not contain credentials, because every client can read it; servers take "
+               "them from the file origin_credentials";
     if (strpbrk(text, "?#"))
         return "it cannot have a query or fragment; write %3F for '?' and %23 for '#'";
 
@@ -174,6 +174,9 @@ const char *sherd_origin_url_parse(const char *text, struct sherd_origin_url *ou
 
     while (size > 0 && strchr(BLANKS, text[size - 1]))
         size--;
+    for (size_t i = 0; i < size; i++)
+        if ((unsigned char)text[i] < ' ' || (unsigned char)text[i] > '~')
+            return "it must be printable ASCII; write other bytes as %XX";
     memcpy(trimmed, text, size);
     return parse_trimmed(trimmed, out);
 }

@@ -21,6 +21,8 @@ static const struct {
     FIELD("metrics_address", metrics.address),
     FIELD("log_format", is_log_json),
     FIELD("keeper_dir", keeper_dir),
+    FIELD("origin_dirs", origin.dirs),
+    FIELD("origin_credentials", origin.credentials),
     FIELD("state_dir", state_dir),
     FIELD("store", store),
     FIELD("save_memory", saves_memory),

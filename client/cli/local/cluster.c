@@ -24,7 +24,7 @@ enum { KILL_MS = 5000 };
     (CLI_TAKES(NODES) | CLI_TAKES(CODE) | CLI_TAKES(BASE_PORT) | CLI_TAKES(ZONES) |                \
      CLI_TAKES(MAX_MEMORY) | CLI_TAKES(RECOVERY_RATE) | CLI_TAKES(SCRUB_RATE) | CLI_TAKES(STORE) | \
      CLI_TAKES(SYNC) | CLI_TAKES(SECURE) | CLI_TAKES(METRICS) | CLI_TAKES(MAX_DISK) |              \
-     CLI_TAKES(ETCD))
+     CLI_TAKES(ETCD) | CLI_TAKES(ORIGIN_DIRS) | CLI_TAKES(ORIGIN_CREDENTIALS))
 
 /* Whether there is anything on disk of nodes 0..count-1, whatever the configuration says now. */
 static bool is_kept(const struct cli_place *place, unsigned count)

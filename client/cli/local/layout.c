@@ -14,6 +14,7 @@
 #include "client/cli/local/keys.h"
 #include "client/cli/local/local.h"
 #include "client/cli/local/members.h"
+#include "client/cli/local/origins.h"
 #include "client/cli/local/registry.h"
 #include "client/cli/local/s3_settings.h"
 #include "client/cli/local/text_file.h"
@@ -59,6 +60,7 @@ int cli_layout_check(const struct cli *cli)
     unsigned k = 0, m = 0;
     int code = cli_layout_check_storage(cli, &k, &m);
 
+    if (code == 0) code = cli_origins_check(cli);
     if (code != 0) return code;
     if (o->metrics) last = metrics_port(o, (unsigned)o->nodes);
     if (o->nodes < k + m)
@@ -155,6 +157,7 @@ static void print_cluster(FILE *file, const struct cli_options *o, const struct 
     fprintf(file, "code = \"%s\"\nstore = \"%s\"\nsync = \"%s\"\n", o->code,
             sherd_conf_store_of(o->store), o->sync);
     if (o->secure) fputs(CLI_KEYS_CONF_LINES, file);
+    cli_origins_print(file, o);
     fprintf(file, "keeper = \"tcp://127.0.0.1:%llu\"\n", port + o->nodes);
     for (uint64_t i = 0; i < o->nodes; i++) {
         fprintf(file, "node %llu { endpoint = \"tcp://127.0.0.1:%llu\"", (unsigned long long)i,

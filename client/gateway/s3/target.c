@@ -4,28 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "client/base/utf8.h"
 #include "client/gateway/web/syntax.h"
-
-bool s3_is_utf8(struct sherd_bytes text)
-{
-    static const uint32_t least[] = {0, 0x80, 0x800, 0x10000};
-    const unsigned char *c = text.data;
-
-    for (size_t i = 0; i < text.size;) {
-        uint32_t point = c[i++];
-        size_t more = (size_t)(point >= 0xc0) + (point >= 0xe0) + (point >= 0xf0);
-
-        if (point < 0x80) continue;
-        if (more == 0 || point >= 0xf8 || more > text.size - i) return false;
-        point &= 0x3FU >> more;
-        for (size_t end = i + more; i < end; i++) {
-            if ((c[i] & 0xc0) != 0x80) return false;
-            point = point << 6 | (c[i] & 0x3f);
-        }
-        if (point < least[more] || point > 0x10ffff || (point & ~0x7FFU) == 0xd800) return false;
-    }
-    return true;
-}
 
 /* Whether the host is the domain or lies under it. *label is what comes before the domain. */
 static bool is_in_domain(const char *host, const char *domain, struct sherd_bytes *label)
@@ -81,7 +61,8 @@ static enum s3_error parse_path(struct s3_target *t, struct sherd_bytes path,
         return S3_INVALID_BUCKET_NAME;
     if (t->key.size > S3_KEY_MAX) return S3_KEY_TOO_LONG;
     /* A zero ends the object's key within the key of an upload. */
-    return s3_is_utf8(t->key) && !memchr(t->key.data, '\0', t->key.size) ? S3_OK : S3_INVALID_URI;
+    return sherd_is_utf8(t->key) && !memchr(t->key.data, '\0', t->key.size) ? S3_OK
+                                                                            : S3_INVALID_URI;
 }
 
 enum s3_error s3_target_parse(struct s3_target *t, const char *target, const char *host,

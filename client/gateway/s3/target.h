@@ -32,7 +32,4 @@ void s3_target_fini(struct s3_target *t);
 /* `data` is NULL if there is no such parameter. */
 struct sherd_bytes s3_target_parameter(const struct s3_target *t, const char *name);
 
-/* Whether the bytes are well-formed UTF-8. */
-bool s3_is_utf8(struct sherd_bytes text);
-
 #endif

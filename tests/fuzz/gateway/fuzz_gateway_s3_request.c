@@ -1,6 +1,7 @@
 /* fuzz_gateway_s3_request - the parsers of S3's server. Each input is given to all of them: as a
  * target with a Host on the next line, as XML, as text to put into XML, and as a bucket's record.
  */
+#include "client/base/utf8.h"
 #include "client/gateway/s3/target.h"
 #include "client/gateway/s3/xml.h"
 #include "client/gateway/web/syntax.h"
@@ -14,7 +15,7 @@ static void check_target(char *text)
     if (host) *host++ = '\0';
     if (s3_target_parse(&t, text, host, "s3.test") == S3_OK) {
         SHERD_ASSERT(*t.bucket != '\0' ? s3_bucket_is_name(http_text(t.bucket)) : t.key.size == 0);
-        SHERD_ASSERT(t.key.size <= S3_KEY_MAX && s3_is_utf8(t.key));
+        SHERD_ASSERT(t.key.size <= S3_KEY_MAX && sherd_is_utf8(t.key));
         for (size_t i = 0; i < t.parameter_count; i++) {
             struct sherd_bytes value = s3_target_parameter(&t, t.parameters[i].name);
 
@@ -32,7 +33,7 @@ static void check_xml(struct sherd_bytes bytes)
 
     SHERD_ASSERT((error == S3_OK) == (root != NULL));
     for (const struct s3_xml *e = root; e; e = e->child)
-        SHERD_ASSERT(strlen(e->text.data) == e->text.size && s3_is_utf8(e->text));
+        SHERD_ASSERT(strlen(e->text.data) == e->text.size && sherd_is_utf8(e->text));
     s3_xml_free(root);
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/base/utf8.h"
 #include "client/gateway/s3/target.h"
 
 enum { ENTRY_BYTES = 512 }; /* an estimate, for the limit on memory */
@@ -18,7 +19,7 @@ void s3_xml_etag(struct gateway_buffer *out, const char *etag)
 bool s3_listing_read_key(struct s3_request *r, const char *name, struct sherd_bytes *out)
 {
     *out = s3_request_parameter(r, name);
-    if (out->size == 0 || (s3_is_utf8(*out) && !memchr(out->data, 0, out->size))) return true;
+    if (out->size == 0 || (sherd_is_utf8(*out) && !memchr(out->data, 0, out->size))) return true;
     return s3_fail_with(r, S3_INVALID_ARGUMENT, "The %s must be UTF-8 without a zero byte.", name);
 }
 
