@@ -16,6 +16,7 @@
 #include "server/keeper/node_change.h"
 #include "server/keeper/rebalance/pool_change.h"
 #include "server/keeper/stats.h"
+#include "server/origin/backend/backend.h"
 
 enum { TURN_MESSAGES_MAX = 256 };
 
@@ -261,12 +262,31 @@ static bool is_on_etcd(const struct sherd_keeper_server *s)
     return sherd_lease_kind_of(s->authority->office->lease) == SHERD_LEASE_ETCD;
 }
 
+/* Servers have the same settings for origins, so the keeper's stand for all. */
+static bool allows_origin(const struct sherd_keeper_server *s,
+                          const struct sherd_namespace_change *change)
+{
+    char reason[SHERD_BACKEND_REASON_SIZE];
+    bool is_given = change->action == SHERD_NAMESPACE_CREATE || (change->rules & SHERD_RULE_ORIGIN);
+
+    if (!is_given || change->ns.origin[0] == '\0') return true;
+
+    struct sherd_backend *backend =
+        sherd_backend_open(change->ns.origin, s->authority->conf, reason);
+    bool is_allowed = backend != NULL;
+
+    if (!is_allowed) log_warn("keeper: refuses an origin for %s: %s", change->ns.name, reason);
+    sherd_backend_close(backend);
+    return is_allowed;
+}
+
 static enum sherd_reason change_namespace(struct sherd_keeper_server *s,
                                           const struct sherd_namespace_change *change)
 {
     if (change->action == SHERD_NAMESPACE_CREATE && change->ns.strategy == SHERD_STRATEGY_RAFT &&
         !is_on_etcd(s))
         return SHERD_REASON_NO_ETCD;
+    if (!allows_origin(s, change)) return SHERD_REASON_BAD_ORIGIN;
     return sherd_membership_change(&s->authority->membership, change, s->authority->now_ms);
 }
 
