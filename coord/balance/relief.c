@@ -172,7 +172,7 @@ void sherd_relief_begin(struct sherd_map *map, const struct sherd_namespace *ns,
                         const struct sherd_strain *strains, const bool *alive)
 {
     const struct sherd_namespaces *all = &map->namespaces;
-    struct sherd_pool *pool = &map->pools.list[ns->pool];
+    struct sherd_node_pool *pool = &map->pools.list[ns->pool];
     struct scene s = {.strains = strains};
 
     if (!sherd_policy_follows_load(pool->policy)) return;

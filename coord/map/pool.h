@@ -26,7 +26,7 @@ enum sherd_policy {
     SHERD_POLICIES,
 };
 
-struct sherd_pool {
+struct sherd_node_pool {
     char name[SHERD_NAMESPACE_BYTES_MAX]; /* as a namespace's; empty in pool 0 and in a free one */
     uint8_t policy;                       /* enum sherd_policy */
     bool has[SHERD_NODES_MAX];            /* by node id; unused in pool 0 */
@@ -37,7 +37,7 @@ struct sherd_pool {
 
 struct sherd_pools {
     uint8_t last; /* the highest number that has been used */
-    struct sherd_pool list[SHERD_POOLS_MAX];
+    struct sherd_node_pool list[SHERD_POOLS_MAX];
 };
 
 static inline bool sherd_policy_follows_load(uint8_t policy)

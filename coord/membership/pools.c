@@ -14,7 +14,7 @@ bool sherd_pool_change_is_in(const struct sherd_pool_change *c, const struct she
     if (c->action == SHERD_POOL_REMOVE) return id == SHERD_NO_POOL;
     if (id == SHERD_NO_POOL) return false;
 
-    const struct sherd_pool *pool = &map->pools.list[id];
+    const struct sherd_node_pool *pool = &map->pools.list[id];
     return (!c->has_policy || c->policy == pool->policy) &&
            (!c->has_nodes || memcmp(c->nodes, pool->has, sizeof(c->nodes)) == 0);
 }
@@ -114,7 +114,7 @@ void sherd_pool_change_apply(const struct sherd_pool_change *c, uint8_t id,
                              struct sherd_membership *m)
 {
     struct sherd_pools *all = &m->map->pools;
-    struct sherd_pool *pool = &all->list[id];
+    struct sherd_node_pool *pool = &all->list[id];
 
     m->config.republish = true;
     m->moves.is_planned = false;
