@@ -235,7 +235,7 @@ static uint8_t *put_pools(uint8_t *at, const struct sherd_map *map)
 {
     at = sherd_bytes_put_u8(at, map->pools.last);
     for (uint8_t i = 0; i <= map->pools.last; i++) {
-        const struct sherd_pool *pool = &map->pools.list[i];
+        const struct sherd_node_pool *pool = &map->pools.list[i];
 
         at = put_text(at, text_of(pool->name, SHERD_NAMESPACE_BYTES_MAX));
         at = sherd_bytes_put_u8(at, pool->policy);
@@ -373,7 +373,7 @@ static void take_text(struct sherd_bytes_reader *b, char *out, size_t size_max)
 
 static void take_pool(struct sherd_bytes_reader *b, struct sherd_map *map, uint8_t id)
 {
-    struct sherd_pool *pool = &map->pools.list[id];
+    struct sherd_node_pool *pool = &map->pools.list[id];
 
     take_text(b, pool->name, sizeof(pool->name));
     pool->policy = sherd_bytes_take_u8(b);
