@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "client/base/clock.h"
+#include "server/common/guest.h"
 #include "server/context/cgroup.h"
 
 enum {
@@ -71,6 +72,7 @@ void sherd_budget_set(struct sherd_budget *b, uint64_t bytes)
     b->messages_max = bytes / BYTES_A_MESSAGE + 1;
     b->window = bytes / WINDOW_SHARE;
     b->copied = MIN(b->window, COPIED_BYTES_MAX); /* each session has its own replies */
+    if (sherd_is_guest()) return;
     tune_allocator(bytes);
     sherd_prefault_init(&b->prefault, MIN(bytes / AHEAD_SHARE, AHEAD_BYTES_MAX));
 }
@@ -78,7 +80,7 @@ void sherd_budget_set(struct sherd_budget *b, uint64_t bytes)
 uint64_t sherd_budget_resident_bytes(const struct sherd_budget *b)
 {
     unsigned long long all = 0, resident = 0, of_files = 0;
-    FILE *file = fopen("/proc/self/statm", "re");
+    FILE *file = sherd_is_guest() ? NULL : fopen("/proc/self/statm", "re");
     int fields = file ? fscanf(file, "%llu %llu %llu", &all, &resident, &of_files) : 0;
 
     if (file) fclose(file);
@@ -94,7 +96,7 @@ static bool is_tight(const struct sherd_budget *b, uint64_t resident)
 /* Returns what is resident afterwards. */
 static uint64_t give_back_free_pages(struct sherd_budget *b)
 {
-    malloc_trim(0);
+    if (!sherd_is_guest()) malloc_trim(0);
     b->peak = 0;
     b->trimmed = sherd_budget_resident_bytes(b);
     return b->trimmed;

@@ -14,6 +14,8 @@ void sherd_prefault_init(struct sherd_prefault *p, size_t ahead_bytes)
 /* Another thread may shrink the heap meanwhile: then madvise() fails, and nothing is lost. */
 void sherd_prefault_step(struct sherd_prefault *p, size_t bytes)
 {
+    if (p->ahead_bytes == 0) return;
+
     uintptr_t end = (uintptr_t)sbrk(0), from;
 
     p->done_to = MIN(p->done_to, end);
