@@ -15,3 +15,5 @@ target_compile_definitions(sherd_server PRIVATE SHERD_VERSION="${PROJECT_VERSION
 target_link_libraries(sherd_server PRIVATE
   sherd_flags sherd_server_core sherd_client_core PkgConfig::BSD)
 install(TARGETS sherd_server COMPONENT server)
+
+add_subdirectory(embed)

@@ -80,6 +80,15 @@ sherd_package(development libsherd-dev libdevel
 ${about}\n
 This package has the headers, the static library, and the files for pkg-config
 and CMake.")
+sherd_package(node libsherd-node${PROJECT_VERSION_MAJOR} libs
+  "erasure-coded storage cluster and cache - embedded node
+${about}\n
+This package has the shared library that runs a node inside a program.")
+sherd_package(nodedev libsherd-node-dev libdevel
+  "erasure-coded storage cluster and cache - embedded node, development
+${about}\n
+This package has the header of libsherd-node, and the files for pkg-config and
+CMake.")
 sherd_service(server sherd sherd-etcd)
 sherd_service(gateway sherd-gateway)
 
@@ -98,12 +107,18 @@ set(CPACK_DEBIAN_CLI_PACKAGE_RECOMMENDS "sherd-server, sherd-gateway") # for `sh
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "${library}, libc6-dev | libc-dev")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_RECOMMENDS # for static linking
   "libbsd-dev, libconfuse-dev, libisal-dev, liblz4-dev, libsodium-dev, libzmq3-dev")
+set(CPACK_DEBIAN_NODEDEV_PACKAGE_DEPENDS "libsherd-dev (= ${CPACK_PACKAGE_VERSION}), \
+libsherd-node${PROJECT_VERSION_MAJOR} (= ${CPACK_PACKAGE_VERSION})")
 
 # Before version 1, only a patch release keeps the library's interface.
 math(EXPR next_minor "${PROJECT_VERSION_MINOR} + 1")
-configure_file(debian/shlibs.in shlibs @ONLY)
-set(CPACK_DEBIAN_LIBRARY_PACKAGE_CONTROL_EXTRA
-  ${CMAKE_CURRENT_BINARY_DIR}/shlibs ${CMAKE_CURRENT_SOURCE_DIR}/debian/triggers)
+function(sherd_shared_library id shared)
+  configure_file(debian/shlibs.in ${shared}/shlibs @ONLY)
+  set(CPACK_DEBIAN_${id}_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_BINARY_DIR}/${shared}/shlibs
+    ${CMAKE_CURRENT_SOURCE_DIR}/debian/triggers PARENT_SCOPE)
+endfunction()
+sherd_shared_library(LIBRARY libsherd)
+sherd_shared_library(NODE libsherd-node)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
