@@ -28,7 +28,7 @@ reads_all() {
         rm copy
     done
 }
-packages='sherd sherd-server sherd-gateway libsherd0 libsherd-dev'
+packages='sherd sherd-server sherd-gateway libsherd0 libsherd-dev libsherd-node0 libsherd-node-dev'
 files="/usr/bin/perl /usr/share/doc/sherd/README.md $(gcc -print-prog-name=cc1)"
 others='sherd-node1 sherd-node2 sherd-node3 sherd-node4 sherd-node5'
 eventually systemctl is-active multi-user.target
