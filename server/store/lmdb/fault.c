@@ -5,6 +5,8 @@
 #include <stdatomic.h>
 #include <string.h>
 
+#include "server/common/guest.h"
+
 static _Thread_local sigjmp_buf *volatile copying;
 
 static void on_fault(int number)
@@ -19,7 +21,7 @@ void sherd_lmdb_catch_faults(void)
     /* Not blocked in the handler, so that no copy needs a system call to save the mask. */
     const struct sigaction action = {.sa_handler = on_fault, .sa_flags = SA_NODEFER};
 
-    sigaction(SIGBUS, &action, NULL);
+    if (!sherd_is_guest()) sigaction(SIGBUS, &action, NULL);
 }
 
 bool sherd_lmdb_try_copy(void *to, const void *from, size_t size)

@@ -6,7 +6,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Takes over SIGBUS, for the process. One outside sherd_lmdb_try_copy() ends it as before. */
+/* Takes over SIGBUS, unless the node is a guest. One outside sherd_lmdb_try_copy() ends it as
+ * before. */
 void sherd_lmdb_catch_faults(void);
 
 /* As memcpy. False: some of it cannot be read. Any thread that does not block SIGBUS. */
