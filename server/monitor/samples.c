@@ -145,6 +145,31 @@ static void add_repair(struct sherd_metrics *m, const json_t *stats)
                           number(at(stats, "rescan_partitions")));
 }
 
+static void add_context(struct sherd_metrics *m, const json_t *sample)
+{
+    static const struct {
+        enum sherd_metric metric;
+        const char *name;
+        double unit;
+    } gauges[] = {
+        {SHERD_METRIC_NODE_BUSY,         "busy_percent",                 100 },
+        {SHERD_METRIC_NODE_FULL,         "full_percent",                 100 },
+        {SHERD_METRIC_HOST_CPU,          "cpu_percent",                  100 },
+        {SHERD_METRIC_HOST_CPUS,         "cpu_millicores",               1000},
+        {SHERD_METRIC_HOST_MEMORY_USED,  "memory_used_bytes",            1   },
+        {SHERD_METRIC_HOST_MEMORY_TOTAL, "memory_total_bytes",           1   },
+        {SHERD_METRIC_HOST_DISK_USED,    "disk_used_bytes",              1   },
+        {SHERD_METRIC_HOST_DISK_TOTAL,   "disk_total_bytes",             1   },
+        {SHERD_METRIC_HOST_DISK_BUSY,    "disk_percent",                 100 },
+        {SHERD_METRIC_HOST_NETWORK_IN,   "network_in_bytes_per_second",  1   },
+        {SHERD_METRIC_HOST_NETWORK_OUT,  "network_out_bytes_per_second", 1   },
+    };
+
+    for (size_t i = 0; sample && i < sizeof(gauges) / sizeof(*gauges); i++)
+        sherd_metrics_add_real(m, gauges[i].metric, NULL,
+                               (double)number(at(sample, gauges[i].name)) / gauges[i].unit);
+}
+
 void sherd_samples_of_node(struct sherd_metrics *m, const json_t *stats)
 {
     static const struct {
@@ -183,6 +208,7 @@ void sherd_samples_of_node(struct sherd_metrics *m, const json_t *stats)
                       json_array_size(at(stats, "unreached")));
     add_store(m, stats);
     add_repair(m, stats);
+    add_context(m, at(stats, "context"));
 }
 
 static void add_nodes(struct sherd_metrics *m, const json_t *nodes)
