@@ -208,7 +208,8 @@ static int delete_lost_keys(struct scan *s)
                                                .ns = sherd_scanner_namespace(s->scanner),
                                                .key = s->page.keys[i].key,
                                                .expect = sherd_scanner_versions(s->scanner)[i],
-                                               .use_expect = true};
+                                               .use_expect = true,
+                                               .skip_origin = true};
         if (d->count == BATCH_OPS) rc = flush_deletes(d);
     }
     return rc < 0 ? rc : flush_deletes(d);

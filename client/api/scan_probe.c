@@ -62,7 +62,8 @@ static void stat_key(struct sherd_probe *p, struct sherd_bytes key)
 {
     struct sherd_op *op = &p->ops[p->op_count++];
 
-    *op = (struct sherd_op){.kind = SHERD_OP_LOOK, .ns = p->ns, .key = key, .tell_deletion = true};
+    *op = (struct sherd_op){
+        .kind = SHERD_OP_LOOK, .ns = p->ns, .key = key, .tell_deletion = true, .skip_origin = true};
     if (sherd_engine_submit(sherd_client_engine(p->client), op) < 0) op->outcome = SHERD_NO_MEMORY;
 }
 

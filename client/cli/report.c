@@ -163,7 +163,10 @@ static const char *remedy_of(const struct cli *cli, enum sherd_outcome outcome)
         if (is_in_raft(cli)) return "; 'sherd get --json KEY' shows its version";
         return "; 'sherd explain KEY' shows its version";
     case SHERD_DAMAGED: return "; look at this machine's memory and network, and at 'sherd status'";
-    case SHERD_UNSUPPORTED: return ": a raft namespace has no transactions, watches or 'explain'";
+    case SHERD_UNSUPPORTED:
+        return ": a raft namespace has no transactions, watches or 'explain', and one that writes "
+               "to "
+               "an origin has no transactions of several keys";
     case SHERD_FULL:
         if (is_in_raft(cli)) return "; delete something, or raise etcd's quota";
         return "; delete something, raise the quota, or add memory or disk (see 'sherd du')";

@@ -16,7 +16,8 @@ enum {
     HEADER_BYTES = sizeof(magic) + 4,
     HEAD_BYTES = 23, /* of a record */
     CRC_BYTES = 4,
-    RULES_BYTES = SHERD_NS_NAME_SIZE + 30,
+    RULES_BYTES = SHERD_NS_NAME_SIZE + 30, /* without what only some namespaces have */
+    RULES_BYTES_MAX = RULES_BYTES + 2 + SHERD_NS_ORIGIN_SIZE,
     KEY_BYTES_MAX = SHERD_RESERVED_MARK_BYTES + SHERD_RESERVED_KEY_MAX,
     RECORD_BYTES_MAX =
         HEAD_BYTES + KEY_BYTES_MAX + SHERD_ATTRIBUTES_MAX + SHERD_VALUE_MAX + CRC_BYTES,
@@ -26,7 +27,7 @@ enum {
 
 /* ---- writing ---- */
 
-static struct sherd_bytes encode_rules(const struct sherd_ns *ns, uint8_t out[RULES_BYTES])
+static struct sherd_bytes encode_rules(const struct sherd_ns *ns, uint8_t out[RULES_BYTES_MAX])
 {
     const uint8_t small[] = {ns->k,
                              ns->m,
@@ -42,8 +43,12 @@ static struct sherd_bytes encode_rules(const struct sherd_ns *ns, uint8_t out[RU
 
     at = sherd_bytes_put(at, (struct sherd_bytes){small, sizeof(small)});
     at = sherd_bytes_put_u32(at, ns->value_max);
-    sherd_bytes_put_u64(sherd_bytes_put_u64(at, ns->ttl_ms), ns->quota_bytes);
-    return (struct sherd_bytes){out, RULES_BYTES};
+    at = sherd_bytes_put_u64(sherd_bytes_put_u64(at, ns->ttl_ms), ns->quota_bytes);
+    if (ns->hot_percent != 0 || ns->origin[0] != '\0') {
+        at = sherd_bytes_put_u8(sherd_bytes_put_u8(at, ns->hot_percent), (uint8_t)ns->write);
+        at = sherd_bytes_put(at, (struct sherd_bytes){ns->origin, sizeof(ns->origin)});
+    }
+    return (struct sherd_bytes){out, (size_t)(at - out)};
 }
 
 static int reserve(struct sherd_archive_writer *w, size_t more)
@@ -61,7 +66,7 @@ static int reserve(struct sherd_archive_writer *w, size_t more)
 
 int sherd_archive_write(struct sherd_archive_writer *w, const struct sherd_archive_record *record)
 {
-    uint8_t rules[RULES_BYTES];
+    uint8_t rules[RULES_BYTES_MAX];
     struct sherd_bytes data = record->rules ? encode_rules(record->rules, rules) : record->data;
     int rc = reserve(w, HEADER_BYTES + HEAD_BYTES + record->key.size + record->attributes.size +
                             data.size + CRC_BYTES);
@@ -163,12 +168,12 @@ static bool decode_rules(struct sherd_bytes data, struct sherd_ns *ns)
 {
     struct sherd_bytes_reader in = sherd_bytes_read(data);
 
-    if (data.size != RULES_BYTES) return false;
+    if (data.size != RULES_BYTES && data.size != RULES_BYTES_MAX) return false;
     sherd_bytes_put((uint8_t *)ns->name, sherd_bytes_take(&in, sizeof(ns->name)));
     ns->k = take_at_most(&in, SHERD_SLOTS_MAX);
     ns->m = take_at_most(&in, SHERD_SLOTS_MAX);
     ns->kind = (enum sherd_ns_kind)take_at_most(&in, SHERD_NS_CACHE);
-    ns->evict = (enum sherd_ns_evict)take_at_most(&in, SHERD_NS_SIEVE);
+    ns->evict = (enum sherd_ns_evict)take_at_most(&in, SHERD_NS_FIFO);
     ns->tier = (enum sherd_ns_tier)take_at_most(&in, SHERD_NS_MEMORY);
     ns->engine = (enum sherd_ns_engine)take_at_most(&in, SHERD_NS_RAFT);
     ns->compress = take_at_most(&in, 1);
@@ -178,6 +183,12 @@ static bool decode_rules(struct sherd_bytes data, struct sherd_ns *ns)
     ns->value_max = sherd_bytes_take_u32(&in);
     ns->ttl_ms = sherd_bytes_take_u64(&in);
     ns->quota_bytes = sherd_bytes_take_u64(&in);
+    if (data.size == RULES_BYTES_MAX) {
+        ns->hot_percent = take_at_most(&in, 100);
+        ns->write = (enum sherd_ns_write)take_at_most(&in, SHERD_NS_WRITE_BEHIND);
+        sherd_bytes_put((uint8_t *)ns->origin, sherd_bytes_take(&in, sizeof(ns->origin)));
+        sherd_bytes_require(&in, ns->origin[sizeof(ns->origin) - 1] == '\0');
+    }
     return !in.broken && ns->name[sizeof(ns->name) - 1] == '\0' &&
            sherd_namespace_is_name(ns->name);
 }

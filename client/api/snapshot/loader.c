@@ -70,7 +70,8 @@ static int add(struct sherd_loader *l, struct sherd_op write)
 static int delete_key(struct sherd_loader *l, uint32_t ns, struct sherd_bytes key)
 {
     if (!l->ledger->is_in_changes || key.size == 0) return 0;
-    return add(l, (struct sherd_op){.kind = SHERD_OP_DELETE, .ns = ns, .key = key});
+    return add(
+        l, (struct sherd_op){.kind = SHERD_OP_DELETE, .ns = ns, .key = key, .skip_origin = true});
 }
 
 static int take_value(struct sherd_loader *l, uint32_t ns,
@@ -79,6 +80,7 @@ static int take_value(struct sherd_loader *l, uint32_t ns,
     const struct sherd_op write = {
         .kind = SHERD_OP_SET,
         .ns = ns,
+        .skip_origin = true,
         .key = record->key,
         .value = record->data,
         .attributes = record->attributes,

@@ -119,6 +119,13 @@ static void tell_differences(const struct sherd_targets *t, const struct sherd_n
                             wanted->k, wanted->m);
     if (ns->tier == SHERD_NS_MEMORY && wanted->tier == SHERD_NS_DISK)
         sherd_ledger_notice(t->ledger, ns->name, "it is kept in memory here, not on disk");
+    if (ns->tier == SHERD_NS_MEMORY && wanted->write == SHERD_NS_WRITE_BEHIND)
+        sherd_ledger_notice(t->ledger, ns->name, "it writes through here, not behind");
+    if (wanted->origin[0] != '\0')
+        sherd_ledger_notice(t->ledger, ns->name, "once it is restored, it %s its origin %s",
+                            wanted->write == SHERD_NS_WRITE_NONE ? "reads from"
+                                                                 : "reads from and writes to",
+                            wanted->origin);
 }
 
 /* ---- rules ---- */
@@ -136,6 +143,13 @@ static int set_rules(struct sherd_targets *t, struct sherd_ns wanted)
     if (ns->ttl_ms != wanted.ttl_ms) rules |= SHERD_NS_TTL;
     if (ns->quota_bytes != wanted.quota_bytes) rules |= SHERD_NS_QUOTA;
     if (wanted.engine == SHERD_NS_EC && ns->order != wanted.order) rules |= SHERD_NS_ORDER;
+    if (ns->tier == SHERD_NS_MEMORY) {
+        wanted.hot_percent = 0;
+        if (wanted.write == SHERD_NS_WRITE_BEHIND) wanted.write = SHERD_NS_WRITE_THROUGH;
+    }
+    if (ns->hot_percent != wanted.hot_percent) rules |= SHERD_NS_HOT;
+    if (ns->write != wanted.write || strcmp(ns->origin, wanted.origin) != 0)
+        rules |= SHERD_NS_ORIGIN | SHERD_NS_WRITE;
     /* A number of shards means something else under another code. */
     if (ns->min_shards != wanted.min_shards && ns->k == wanted.k && ns->m == wanted.m)
         rules |= SHERD_NS_MIN_SHARDS;
@@ -154,6 +168,8 @@ static int prepare_target(struct sherd_targets *t, const struct sherd_ns *wanted
 
     unlimited.value_max = 0;
     unlimited.quota_bytes = 0;
+    unlimited.origin[0] = '\0'; /* old values must not overwrite those of the origin */
+    unlimited.write = SHERD_NS_WRITE_NONE;
     if (rc == 0) rc = set_rules(t, unlimited);
     if (rc < 0) return rc;
     tell_differences(t, wanted, present(t, wanted->name));
@@ -202,7 +218,7 @@ static int empty_key_space(struct sherd_targets *t, uint32_t ns)
 {
     const struct sherd_scan_options options = {.ns = ns};
     struct emptying e = {
-        .client = t->client, .op = {.kind = SHERD_OP_DELETE, .ns = ns}
+        .client = t->client, .op = {.kind = SHERD_OP_DELETE, .ns = ns, .skip_origin = true}
     };
     enum sherd_outcome outcome = SHERD_OK;
     int rc = sherd_scan_keys(t->client, &options, delete_key, &e, &outcome);

@@ -340,6 +340,7 @@ static bool stat_failed_key(struct sherd_committer *c)
     c->stat = (struct sherd_op){.kind = SHERD_OP_LOOK,
                                 .ns = item->ns,
                                 .key = item->key,
+                                .skip_origin = true,
                                 .timeout_ms = operation_ms(c) / 2 + 1,
                                 .done = on_stat,
                                 .context = c};

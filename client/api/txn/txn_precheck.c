@@ -19,6 +19,7 @@ static enum sherd_outcome check_rules(const struct sherd_map *map,
     if (!ns) return SHERD_NO_NAMESPACE;
     if (ns->strategy == SHERD_STRATEGY_RAFT) return SHERD_UNSUPPORTED;
     if (sherd_key_is_reserved(item->key)) return SHERD_OK;
+    if (keys->states[index].writes && ns->write_mode != SHERD_WRITE_NONE) return SHERD_UNSUPPORTED;
     return sherd_rules_forbid(ns, item->value.size) ? SHERD_TOO_BIG : SHERD_OK;
 }
 
@@ -63,6 +64,7 @@ static void check_reads(struct sherd_txn_precheck *p)
         item->op = (struct sherd_op){.kind = SHERD_OP_LOOK,
                                      .ns = item->ns,
                                      .key = item->key,
+                                     .skip_origin = true,
                                      .timeout_ms = p->timeout_ms,
                                      .done = on_stat,
                                      .context = p};

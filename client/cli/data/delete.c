@@ -1,6 +1,7 @@
 #include "client/cli/data/delete.h"
 
 #include <errno.h>
+#include <sherd/async.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -203,6 +204,19 @@ static int confirm(const struct deletion *d, struct sherd_bytes prefix)
     return cli_confirm(d->cli, &d->session, text);
 }
 
+/* A scan lists only what is cached, so the origin would lose an arbitrary part of the keys. */
+static int refuse_origin(struct deletion *d)
+{
+    struct sherd_ns_rules rules;
+
+    if (!cli_session_has_map(&d->session) || !sherd_ns_rules(d->session.client, 0, &rules) ||
+        rules.write == SHERD_NS_WRITE_NONE)
+        return 0;
+    return cli_report(d->cli, SHERD_UNSUPPORTED, NULL,
+                      "this namespace writes to an origin, whose keys cannot be listed; name the "
+                      "keys instead of a --prefix");
+}
+
 int cli_delete_prefix(const struct cli *cli)
 {
     struct deletion *d = NULL;
@@ -217,7 +231,8 @@ int cli_delete_prefix(const struct cli *cli)
 
     if (code == 0) code = open_deletion(cli, &d);
     if (d == NULL) return code;
-    code = confirm(d, prefix);
+    code = refuse_origin(d);
+    if (code == 0) code = confirm(d, prefix);
     if (code == 0) code = delete_scanned(d, prefix);
     close_deletion(d);
     return code;

@@ -39,8 +39,9 @@ struct gateway_batch {
     LIST_ENTRY(gateway_batch) link;
 
     /* For batch.c. */
-    unsigned validations; /* that have begun */
-    bool is_in_doubt;     /* the present one may have missed a value */
+    unsigned validations;  /* that have begun */
+    bool is_in_doubt;      /* the present one may have missed a value */
+    bool has_written_some; /* of the keys that it writes one by one */
     enum sherd_outcome outcome;
     size_t asked, pending, read_bytes;
     struct sherd_txn *txn;

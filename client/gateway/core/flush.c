@@ -17,6 +17,7 @@ struct flush {
     struct sherd_scanner *scanner;
     struct sherd_scan_page page;
     struct deletion *deletions;
+    struct sherd_client *client;
     size_t pending;
     bool spares_marked;
     enum sherd_outcome outcome;
@@ -56,7 +57,11 @@ static void on_deleted(struct gateway_job *job, enum sherd_outcome outcome)
 static void on_page(void *context, enum sherd_outcome outcome)
 {
     struct flush *f = context;
+    struct sherd_ns_rules rules;
 
+    /* It would delete from the origin whichever keys happen to be cached. */
+    if (sherd_ns_rules(f->client, 0, &rules) && rules.write != SHERD_NS_WRITE_NONE)
+        outcome = SHERD_UNSUPPORTED;
     f->outcome = outcome;
     if (outcome == SHERD_OK && f->page.count != 0) {
         f->deletions = calloc(f->page.count, sizeof(*f->deletions));
@@ -84,10 +89,13 @@ bool gateway_flush(struct gateway_thread *thread, int database, sherd_done_fn *d
     struct sherd_scan_options options = {.prefix.data = prefix};
 
     if (!f) return false;
-    *f = (struct flush){
-        .jobs = thread->jobs, .spares_marked = database == 0, .done = done, .context = context};
+    *f = (struct flush){.jobs = thread->jobs,
+                        .client = gateway_loop_client(thread->loop),
+                        .spares_marked = database == 0,
+                        .done = done,
+                        .context = context};
     if (database > 0) options.prefix.size = gateway_database_prefix((unsigned)database, prefix);
-    if (sherd_scan_begin(gateway_loop_client(thread->loop), &options, 0, &f->scanner) == 0 &&
+    if (sherd_scan_begin(f->client, &options, 0, &f->scanner) == 0 &&
         sherd_scan_submit(f->scanner, PAGE_KEYS, &f->page, on_page, f) == 0)
         return true;
     sherd_scan_end(f->scanner);

@@ -217,8 +217,8 @@ const char *gateway_outcome_text(enum sherd_outcome outcome)
                "keys a request, and 256 keys where several are written at once; nothing changed";
     case SHERD_CONFLICT: return "other clients kept changing these keys for 5 s; nothing changed";
     case SHERD_UNSUPPORTED:
-        return "a raft namespace has no transactions, requests of several keys or watches; nothing "
-               "changed";
+        return "a raft namespace has no transactions, requests of several keys or watches, and one "
+               "that writes to an origin has no transactions, hashes or flush; nothing changed";
     case SHERD_DENIED: return "the cluster refuses the gateway's own credential; see its log";
     case SHERD_UNCERTAIN:
         return "the write is uncertain: it may or may not take effect, at most once";

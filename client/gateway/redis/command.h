@@ -73,9 +73,10 @@ enum {
     REDIS_CONTROL = 1 << 3, /* it acts on the connection, and MULTI does not queue it */
     REDIS_ALONE = 1 << 4,   /* nothing else of the connection runs meanwhile; not inside MULTI */
     /* Who may run a command that names no key (access.h). */
-    REDIS_NO_AUTH = 1 << 5,  /* everybody, also before signing in */
-    REDIS_ANY_USER = 1 << 6, /* users of the namespace: it shows no key, or only their own */
-    REDIS_ALL_KEYS = 1 << 7, /* those of them who have no prefix */
+    REDIS_NO_AUTH = 1 << 5,   /* everybody, also before signing in */
+    REDIS_ANY_USER = 1 << 6,  /* users of the namespace: it shows no key, or only their own */
+    REDIS_ALL_KEYS = 1 << 7,  /* those of them who have no prefix */
+    REDIS_MAY_SPLIT = 1 << 8, /* see `may_split` of struct gateway_job */
 };
 
 /* A table of commands ends with an entry that has no name. */
