@@ -114,7 +114,7 @@ struct bench_command {
 };
 
 extern const struct bench_command bench_load, bench_run, bench_compare, bench_rebuild, bench_held,
-    bench_codec, bench_ceiling, bench_update, bench_suite, bench_report, bench_s3;
+    bench_codec, bench_ceiling, bench_simulate, bench_update, bench_suite, bench_report, bench_s3;
 
 /* What it takes in all. */
 uint64_t bench_options_of(const struct bench_command *command);
