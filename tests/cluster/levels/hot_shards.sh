@@ -58,16 +58,17 @@ until_it_works holds '0 < hot["bytes"] <= 3400000'
 expect 0 sherd ns set warm --hot 0
 until_it_works holds 'hot is None'
 expect 0 sherd ns set warm --hot 25%
+expect 0 sherd config set scrub_rate 0 # so that its first round begins when it is wanted
 node kill 0
 node start 0
 has fruit plum
 until_it_prints memory+disk sherd -n warm where fruit
 
 echo '== the scrub reads the disk, and not the copy'
-expect 0 sherd -n warm set marked "$(printf 'MARKMARK%02000d' 0)"
+printf 'MARKMARK%01000000d' 0 >"$work/marked"
+expect 0 sherd -n warm set marked --file "$work/marked"
 expect 0 sherd -n warm get marked
 until_it_prints memory+disk sherd -n warm where marked
-expect 0 sherd config set scrub_rate 0
 python3 - "$cluster"/node-0.state/store-0 <<'PY' || fail "the shard is not on disk"
 import pathlib, sys
 found = [(p, p.read_bytes().find(b"MARKMARK")) for p in pathlib.Path(sys.argv[1]).rglob("*") if p.is_file()]
@@ -81,7 +82,4 @@ PY
 expect 0 sherd -n warm get marked
 prints MARKMARK
 expect 0 sherd config set scrub_rate 1GiB
-for _ in 1 2; do # A round may have just ended, and the next begins a minute later.
-    (until_it_works holds 'stats["store"]["damaged"]["shards"] == 1') 2>/dev/null && exit 0
-done
-fail "the scrub does not find the damage"
+until_it_works holds 'stats["store"]["damaged"]["shards"] == 1'
