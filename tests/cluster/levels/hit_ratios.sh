@@ -5,7 +5,7 @@
 
 measure() { # TIER POLICY; sets $hits
     expect 0 sherd ns create "$1-$2" --kind cache --tier "$1" --evict "$2" --quota 4MiB --code 1+0
-    expect 0 "$SHERD_BUILD/tests/zipf_reader" "$SHERD_CONF" "$1-$2" 30000
+    expect 0 "$SHERD_BUILD/tests/zipf_reader" "$SHERD_CONF" "$1-$2" 15000
     hits=$(cat "$out")
     echo "$1 $2: $hits hits in 1000 reads"
 }

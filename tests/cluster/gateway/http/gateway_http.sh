@@ -23,5 +23,5 @@ prints '{"value": "hello", "found": true}'
 export HTTP_GATEWAY="$gateway" HTTP_SHERD="$sherd" HTTP_CLUSTER="$cluster"
 cd tests/cluster/gateway/http || exit 2
 # The last of them stops nodes.
-/usr/bin/python3 -m unittest test_values test_json test_limits test_changes test_contract \
-    test_outage || fail "the Python tests"
+/usr/bin/python3 -m unittest test_values test_json test_limits test_changes test_where \
+    test_contract test_outage || fail "the Python tests"
