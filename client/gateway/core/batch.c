@@ -10,7 +10,7 @@
 #include "client/gateway/core/limits.h"
 
 enum {
-    READS_AT_ONCE = 64,
+    OPERATIONS_AT_ONCE = 64,
     /* Each job may copy the value, for example into its reply. Only between batches are replies
      * sent and the limits on memory enforced. */
     SHARED_BYTES_MAX = 16 << 20,
@@ -88,16 +88,24 @@ static bool is_in_raft(const struct gateway_batch *b, const struct gateway_slot 
     return sherd_ns_rules(b->client, slot->key->ns, &rules) && rules.engine == SHERD_NS_RAFT;
 }
 
+static bool writes_to_origin(const struct gateway_batch *b, const struct gateway_slot *slot)
+{
+    struct sherd_ns_rules rules;
+
+    return sherd_ns_rules(b->client, slot->key->ns, &rules) && rules.write != SHERD_NS_WRITE_NONE;
+}
+
 static bool deletes_if_absent(const struct gateway_slot *slot)
 {
     return !slot->item.exists && slot->need != GATEWAY_NEED_NOTHING && !was_found(&slot->read);
 }
 
 /* Only a transaction can delete a key on the condition that it has no value. A Raft namespace has
- * none, and takes a compare-and-set of a value that has expired instead. */
+ * none, nor has an origin. They take a compare-and-set of a value that has expired instead. */
 static bool needs_transaction(const struct gateway_batch *b)
 {
-    return b->slot_count > 1 || (deletes_if_absent(b->slots) && !is_in_raft(b, b->slots));
+    return b->slot_count > 1 || (deletes_if_absent(b->slots) && !is_in_raft(b, b->slots) &&
+                                 !writes_to_origin(b, b->slots));
 }
 
 static struct sherd_op *describe_write(struct gateway_slot *slot)
@@ -163,6 +171,54 @@ static int commit(struct gateway_batch *b)
         rc = sherd_txn_write(b->txn, describe_write(slot));
     }
     return rc < 0 ? rc : sherd_txn_submit(b->txn, on_committed, b);
+}
+
+/* If only some of the keys were written, no outcome but UNCERTAIN is true. */
+static void note_split(struct gateway_batch *b, enum sherd_outcome outcome)
+{
+    b->has_written_some |= outcome == SHERD_OK || outcome == SHERD_UNCERTAIN;
+    if (b->outcome == SHERD_OK) b->outcome = outcome;
+}
+
+static void write_more(struct gateway_batch *b);
+
+static void on_split_written(struct sherd_op *op)
+{
+    struct gateway_batch *b = op->context;
+
+    b->pending--;
+    note_split(b, op->outcome);
+    write_more(b);
+}
+
+static void write_more(struct gateway_batch *b)
+{
+    while (b->outcome == SHERD_OK && b->asked < b->slot_count && b->pending < OPERATIONS_AT_ONCE) {
+        struct gateway_slot *slot = &b->slots[b->asked++];
+
+        if (!must_write(slot)) continue;
+
+        struct sherd_op *op = describe_write(slot);
+
+        op->done = on_split_written;
+        op->context = b;
+
+        int rc = sherd_submit(b->client, op);
+        if (rc < 0) note_split(b, outcome_of_errno(rc));
+        b->pending += rc == 0;
+    }
+    if (b->pending == 0)
+        b->done(b, b->outcome != SHERD_OK && b->has_written_some ? SHERD_UNCERTAIN : b->outcome);
+}
+
+static int write_back(struct gateway_batch *b)
+{
+    if (b->slot_count == 1 || !b->jobs[0]->may_split || !writes_to_origin(b, b->slots))
+        return needs_transaction(b) ? commit(b) : write_one(b);
+    b->asked = 0;
+    b->has_written_some = false;
+    write_more(b);
+    return 0;
 }
 
 /* Running */
@@ -296,7 +352,7 @@ static void run(struct gateway_batch *b)
     if (outcome == SHERD_OK && writes) {
         b->has_run = true;
 
-        int rc = needs_transaction(b) ? commit(b) : write_one(b);
+        int rc = write_back(b);
         if (rc < 0) b->done(b, outcome_of_errno(rc));
     } else if (outcome == SHERD_OK && b->slot_count > 1) {
         validate(b);
@@ -323,6 +379,8 @@ static enum sherd_outcome judge_validation(struct gateway_batch *b, struct sherd
 
     slot->absence = op->absence;
     if (was_found(op) != was_found(&slot->read)) return SHERD_CONFLICT;
+    /* Each reader's fetch of a key that the origin lacks leaves another tombstone. */
+    if (slot->read.fetched && !was_found(op)) return SHERD_OK;
     if (has_no_entry(op))
         b->is_in_doubt |= !sherd_stayed_absent(before, op->absence);
     else if (!gateway_version_equal(op->result.version, slot->read.result.version))
@@ -354,7 +412,7 @@ static void on_read(struct sherd_op *op)
 
 static void read_more(struct gateway_batch *b)
 {
-    while (b->outcome == SHERD_OK && b->asked < b->slot_count && b->pending < READS_AT_ONCE) {
+    while (b->outcome == SHERD_OK && b->asked < b->slot_count && b->pending < OPERATIONS_AT_ONCE) {
         struct gateway_slot *slot = &b->slots[b->asked++];
         struct sherd_op *op = b->validations != 0 ? &slot->write : &slot->read;
         bool wants_value = slot->need == GATEWAY_NEED_VALUE && b->validations == 0;
@@ -364,6 +422,7 @@ static void read_more(struct gateway_batch *b)
                                 .ns = slot->key->ns,
                                 .key = slot->key->key,
                                 .tell_deletion = true,
+                                .skip_origin = b->validations != 0,
                                 .done = on_read,
                                 .context = b};
 

@@ -36,6 +36,9 @@ struct gateway_job {
     size_t key_count;
     bool needs_version; /* it compares versions, or tells one */
     bool may_abandon;   /* `run` may return false: it shares nothing with others */
+    /* It only sets or deletes keys, whatever they held. Where writes go to an origin, which has no
+     * transactions, it writes them one by one instead of ending UNSUPPORTED. */
+    bool may_split;
 
     /* May be called several times, so it starts its reply anew each time and has no other effect.
      * Returns false to discard its changes; the outcome is then SHERD_DENIED. */

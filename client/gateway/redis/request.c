@@ -126,6 +126,7 @@ struct redis_request *redis_request_new(struct gateway_connection *connection,
     request->job.keys = request->statement->keys;
     request->job.key_count = plan->key_count;
     request->job.may_abandon = (command->flags & REDIS_SCRIPT) != 0;
+    request->job.may_split = (command->flags & REDIS_MAY_SPLIT) != 0;
     request->job.run = run;
     request->job.done = done;
     return request;
