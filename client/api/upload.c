@@ -214,7 +214,19 @@ static void on_commit(struct sherd_op *op) { wake(op->context); }
 static enum sherd_op_kind join_of(enum sherd_op_kind kind)
 {
     if (kind == SHERD_OP_SET) return SHERD_OP_JOIN;
+    if (kind == SHERD_OP_FILL) return SHERD_OP_JOIN_FILL;
     return kind == SHERD_OP_REPLACE ? SHERD_OP_JOIN_REPLACE : SHERD_OP_JOIN_CAS;
+}
+
+/* The agent copies the whole value to the origin before it answers. */
+static uint32_t commit_timeout_ms_of(const struct sherd_upload *u)
+{
+    struct sherd_ns_rules rules;
+    uint64_t steps = 1;
+
+    if (sherd_ns_rules(u->client, u->write.ns, &rules) && rules.write != SHERD_NS_WRITE_NONE)
+        steps += u->chunks.sent;
+    return (uint32_t)MIN(steps * timeout_ms_of(u), MAX(sherd_clock_ms_until(u->chunks.end_us), 1));
 }
 
 static void submit_commit(struct sherd_upload *u)
@@ -229,7 +241,7 @@ static void submit_commit(struct sherd_upload *u)
         op->large = u->chunks.name.stamp;
         op->number = (int64_t)u->size;
     }
-    op->timeout_ms = timeout_ms_of(u);
+    op->timeout_ms = commit_timeout_ms_of(u);
     op->done = on_commit;
     op->context = u;
     if (sherd_engine_submit(u->engine, op) < 0) op->outcome = SHERD_BAD_ARGUMENT;
@@ -415,7 +427,7 @@ static int wait_for_call(struct sherd_upload *u)
 static bool is_write_kind(enum sherd_op_kind kind)
 {
     return kind == SHERD_OP_SET || kind == SHERD_OP_CAS || kind == SHERD_OP_ADD ||
-           kind == SHERD_OP_REPLACE;
+           kind == SHERD_OP_REPLACE || kind == SHERD_OP_FILL;
 }
 
 static struct sherd_bytes copy_to(uint8_t *to, struct sherd_bytes from)
@@ -446,7 +458,9 @@ int sherd_put_open(struct sherd_client *c, const struct sherd_op *write, uint32_
         .ttl_ms = write->ttl_ms,
         .expires_ms = write->expires_ms,
     };
-    if (write->kind == SHERD_OP_CAS) u->write.expect = write->expect;
+    if (write->kind == SHERD_OP_CAS || write->kind == SHERD_OP_FILL)
+        u->write.expect = write->expect;
+    u->is_counted = write->kind == SHERD_OP_FILL; /* the caller's read counts */
     u->chunks.engine = u->engine;
     u->chunks.wake = wake;
     u->chunks.context = u;

@@ -21,7 +21,9 @@ static struct sherd_meta meta_of(const struct sherd_new_value *value)
         .attributes_size = (uint16_t)value->attributes.size,
     };
 
-    if (value->tombstone) return (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
+    if (value->tombstone)
+        return (struct sherd_meta){.expires_ms = value->kept_until_ms,
+                                   .flags = SHERD_META_TOMBSTONE};
     if (value->chunks.stamp != 0) {
         meta.flags = SHERD_META_LARGE;
         meta.checksum = value->chunks.stamp;

@@ -36,6 +36,10 @@ struct sherd_plan sherd_plan_of(enum sherd_op_kind kind)
         [SHERD_OP_TXN_DELETE] = {.is_task = true},
         [SHERD_OP_TXN_END]    = {.goal = SHERD_GOAL_FINISH},
         [SHERD_OP_SETTLE]     = {.goal = SHERD_GOAL_FINISH},
+        [SHERD_OP_REFRESH]    = {.goal = SHERD_GOAL_FINISH, .is_write = true},
+        [SHERD_OP_MARK]       = {.goal = SHERD_GOAL_UPDATE, .is_write = true},
+        [SHERD_OP_FILL]       = {.goal = SHERD_GOAL_UPDATE, .is_write = true},
+        [SHERD_OP_JOIN_FILL]  = {.goal = SHERD_GOAL_UPDATE, .is_write = true, .is_join = true},
     };
     /* clang-format on */
     struct sherd_plan plan = {0};
@@ -85,9 +89,13 @@ static bool has_redis_type(const struct sherd_current *current)
 
 /* Whether the key is in the state that the operation asks for. */
 static enum sherd_outcome check_state(const struct sherd_op *op,
-                                      const struct sherd_current *current)
+                                      const struct sherd_current *current, uint64_t wall_ms)
 {
     switch ((int)op->kind) {
+    case SHERD_OP_MARK:
+        return current->exists || current->expires_ms > wall_ms ? SHERD_CONFLICT : SHERD_OK;
+    case SHERD_OP_FILL:
+    case SHERD_OP_JOIN_FILL: return is_expected(op, current) ? SHERD_OK : SHERD_CONFLICT;
     case SHERD_OP_CAS:
     case SHERD_OP_JOIN_CAS:
         if (current->exists) return is_expected(op, current) ? SHERD_OK : SHERD_CONFLICT;
@@ -173,7 +181,7 @@ static uint64_t expiry_of(const struct sherd_op *op, const struct sherd_current 
 enum sherd_outcome sherd_compute(const struct sherd_op *op, const struct sherd_current *current,
                                  uint64_t wall_ms, struct sherd_new_value *out)
 {
-    enum sherd_outcome outcome = check_state(op, current);
+    enum sherd_outcome outcome = check_state(op, current, wall_ms);
     struct sherd_bytes old = current->exists ? current->bytes : (struct sherd_bytes){NULL, 0};
 
     if (outcome != SHERD_OK) return outcome;
@@ -183,7 +191,8 @@ enum sherd_outcome sherd_compute(const struct sherd_op *op, const struct sherd_c
     };
     out->tombstone = op->expires_ms != 0 && op->expires_ms <= wall_ms;
     if (sherd_plan_of(op->kind).is_join) {
-        out->chunks = (struct sherd_chunks_name){.stamp = op->large, .size = (uint32_t)op->number};
+        out->chunks = (struct sherd_chunks_name){
+            .stamp = op->large, .uploader = (uint64_t)op->delta, .size = (uint32_t)op->number};
         return SHERD_OK;
     }
     switch ((int)op->kind) {
@@ -192,6 +201,9 @@ enum sherd_outcome sherd_compute(const struct sherd_op *op, const struct sherd_c
     case SHERD_OP_TAKE:
     case SHERD_OP_EVICT:
     case SHERD_OP_TXN_DELETE: *out = (struct sherd_new_value){.tombstone = true}; return SHERD_OK;
+    case SHERD_OP_MARK:
+        *out = (struct sherd_new_value){.tombstone = true, .kept_until_ms = op->expires_ms};
+        return SHERD_OK;
     case SHERD_OP_INCREMENT: return increment(op, current, out);
     case SHERD_OP_APPEND: return concatenate(old, op->value, out);
     case SHERD_OP_PREPEND: return concatenate(op->value, old, out);

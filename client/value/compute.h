@@ -54,8 +54,9 @@ struct sherd_new_value {
     struct sherd_bytes attributes;
     bool tombstone;
     uint64_t expires_ms;
-    int64_t number;  /* INCREMENT */
-    char digits[24]; /* its text: `head` points here */
+    uint64_t kept_until_ms; /* of a tombstone: garbage collection leaves it so long */
+    int64_t number;         /* INCREMENT */
+    char digits[24];        /* its text: `head` points here */
 };
 
 static inline size_t sherd_new_value_size(const struct sherd_new_value *v)

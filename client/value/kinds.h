@@ -18,7 +18,7 @@
 #define SHERD_OP_REPAIR_VOTERS SHERD_OP_INTERNAL(2)
 
 /* The `number` bytes in the chunks of the upload `large` become the value, as by SET, CAS or
- * REPLACE. */
+ * REPLACE. `delta` is the client that has uploaded them, or 0 for this one. */
 #define SHERD_OP_JOIN         SHERD_OP_INTERNAL(3)
 #define SHERD_OP_JOIN_CAS     SHERD_OP_INTERNAL(4)
 #define SHERD_OP_JOIN_REPLACE SHERD_OP_INTERNAL(5)
@@ -38,6 +38,15 @@
 /* A FINISH that a client has asked this server for. It ends a transaction as soon as a read would.
  */
 #define SHERD_OP_SETTLE SHERD_OP_INTERNAL(12)
+
+/* The steps of a fetch from an origin (server/origin/fetch.h). MARK writes a tombstone that is kept
+ * until `expires_ms`. It ends with CONFLICT if there is a value, or such a tombstone already. */
+#define SHERD_OP_MARK SHERD_OP_INTERNAL(13)
+/* As CAS and JOIN_CAS, but `expect` may also be the version of a tombstone. */
+#define SHERD_OP_FILL      SHERD_OP_INTERNAL(14)
+#define SHERD_OP_JOIN_FILL SHERD_OP_INTERNAL(15)
+/* Has the agent fetch the key from the origin again. It takes its turn among the key's writes. */
+#define SHERD_OP_REFRESH SHERD_OP_INTERNAL(16)
 
 static inline bool sherd_op_kind_is_public(enum sherd_op_kind kind)
 {
