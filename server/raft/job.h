@@ -12,24 +12,16 @@
 
 #include <sys/queue.h>
 
-#include "coord/replica/key_queue.h"
 #include "coord/replica/partition.h"
 #include "coord/wire/raft.h"
+#include "server/common/sender.h"
 #include "server/etcd/etcd.h"
 
 enum { SHERD_RAFT_SMALL_RESULT_BYTES = 64 };
 
-/* Where the result goes. Only the service looks at it. */
-struct sherd_raft_origin {
-    struct sherd_place_address address;
-    uint64_t id;
-    int connection;
-    uint8_t slot;
-};
-
 struct sherd_raft_job {
     STAILQ_ENTRY(sherd_raft_job) link;
-    struct sherd_raft_origin origin;
+    struct sherd_sender sender;
     struct sherd_raft *raft; /* once it is submitted */
 
     uint64_t cluster;

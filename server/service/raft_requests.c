@@ -9,24 +9,11 @@
 
 #include "server/raft/raft.h"
 
-enum {
-    RETRY_MS = 10000,
-    TELL_EVERY_MS = 100,
-    REPLY_FULL_BYTES = 256 << 10,
-    REPLY_RECORDS_MAX = 1024
-};
-
-static void add_result(struct sherd_raft_requests *q, const struct sherd_request *r,
-                       struct sherd_bytes result, struct sherd_router_reply *reply)
-{
-    struct sherd_answer a = {.kind = SHERD_RESULT, .body = result};
-
-    sherd_replies_add(q->replies, r, &a, NULL, reply);
-}
+enum { RETRY_MS = 10000, TELL_EVERY_MS = 100 };
 
 /* Returns OK if the thread has taken the request. */
 static enum sherd_outcome submit(struct sherd_raft_requests *q, const struct sherd_request *r,
-                                 const struct sherd_raft_origin *origin)
+                                 const struct sherd_sender *sender)
 {
     const struct sherd_namespace *ns = sherd_namespaces_of_key(&q->partitions->namespaces, r->key);
     struct sherd_raft_job *job = NULL;
@@ -36,12 +23,12 @@ static enum sherd_outcome submit(struct sherd_raft_requests *q, const struct she
     int rc = sherd_raft_job_new(r, q->partitions, q->clock->now_us, &job);
     if (rc == -ENOMEM) return SHERD_NO_QUORUM;
     if (rc < 0) {
-        q->counters->bad_request++;
+        q->outlet.counters->bad_request++;
         return SHERD_BAD_ARGUMENT;
     }
 
     bool is_too_big = sherd_rules_forbid(ns, job->request.value.size);
-    job->origin = *origin;
+    job->sender = *sender;
     if (!is_too_big && q->raft && sherd_raft_submit(q->raft, job)) return SHERD_OK;
     sherd_raft_job_free(job);
     return is_too_big ? SHERD_TOO_BIG : SHERD_NO_QUORUM;
@@ -51,75 +38,36 @@ void sherd_raft_requests_serve(struct sherd_raft_requests *q, const struct sherd
                                uint64_t session, struct sherd_router_message *in,
                                struct sherd_router_reply *reply)
 {
-    struct sherd_raft_origin origin = {.address.session = session,
-                                       .id = r->id,
-                                       .connection = sherd_router_connection(in),
-                                       .slot = r->slot};
+    struct sherd_sender sender;
     struct sherd_raft_result refusal = {.outcome = SHERD_BAD_ARGUMENT};
     uint8_t body[SHERD_RAFT_SMALL_RESULT_BYTES];
-    size_t size = zmq_msg_size(&in->identity);
 
-    q->counters->requests++;
-    if (size <= sizeof(origin.address.bytes)) {
-        memcpy(origin.address.bytes, zmq_msg_data(&in->identity), size);
-        origin.address.size = (uint8_t)size;
-        refusal.outcome = submit(q, r, &origin);
-    }
+    q->outlet.counters->requests++;
+    if (sherd_sender_of(r, session, in, &sender)) refusal.outcome = submit(q, r, &sender);
     if (refusal.outcome == SHERD_OK) return;
     sherd_raft_result_encode(&refusal, body);
-    add_result(q, r, (struct sherd_bytes){body, sherd_raft_result_bytes(&refusal)}, reply);
+    sherd_outlet_add_result(&q->outlet, r,
+                            (struct sherd_bytes){body, sherd_raft_result_bytes(&refusal)}, reply);
 }
 
 /* ---- Results ---- */
 
-static bool is_same_sender(const struct sherd_place_address *a, const struct sherd_place_address *b)
-{
-    return a->session == b->session && a->size == b->size &&
-           memcmp(a->bytes, b->bytes, a->size) == 0;
-}
-
-static void send_reply(struct sherd_raft_requests *q, const struct sherd_raft_origin *to,
-                       struct sherd_router_reply *reply)
-{
-    size_t bytes = sherd_router_reply_bytes(reply);
-    zmq_msg_t identity;
-
-    if (reply->count == 0 || zmq_msg_init_size(&identity, to->address.size) < 0) return;
-    memcpy(zmq_msg_data(&identity), to->address.bytes, to->address.size);
-    if (sherd_unread_add(q->unread, to->connection, reply) &&
-        sherd_router_send(q->router, &identity, reply) == 0)
-        q->counters->bytes_out += bytes;
-    else
-        q->counters->answers_dropped++;
-    zmq_msg_close(&identity);
-}
-
 /* Sends the first of the jobs in one message with those behind it that have the same sender. */
 static void answer_first(struct sherd_raft_requests *q, struct sherd_raft_jobs *jobs)
 {
-    const struct sherd_raft_origin to = STAILQ_FIRST(jobs)->origin;
-    struct sherd_router_reply reply = {.allowance =
-                                           sherd_unread_allowance(q->unread, to.connection)};
-    bool has_begun = sherd_replies_begin(q->replies, &reply, to.address.session, 0);
+    struct sherd_late_reply late;
     struct sherd_raft_job *job;
 
-    while ((job = STAILQ_FIRST(jobs)) != NULL &&
-           is_same_sender(&job->origin.address, &to.address) &&
-           reply.buffer.size < REPLY_FULL_BYTES && reply.count < REPLY_RECORDS_MAX) {
-        const struct sherd_request r = {
-            .kind = SHERD_RAFT, .id = job->origin.id, .slot = job->origin.slot};
-
+    sherd_late_reply_begin(&late, &q->outlet, &STAILQ_FIRST(jobs)->sender);
+    while ((job = STAILQ_FIRST(jobs)) != NULL && sherd_late_reply_takes(&late, &job->sender)) {
         /* A large result comes of no change, so a client that reads too slowly can ask again. */
-        if (job->large_result && !sherd_router_reply_allows(&reply, job->result.size)) {
-            q->counters->reply_full++;
+        if (job->large_result && !sherd_late_reply_allows(&late, job->result.size))
             sherd_raft_job_end(job, SHERD_NO_QUORUM);
-        }
-        if (has_begun) add_result(q, &r, job->result, &reply);
+        sherd_late_reply_add(&late, &job->sender, job->result);
         STAILQ_REMOVE_HEAD(jobs, link);
         sherd_raft_job_free(job);
     }
-    send_reply(q, &to, &reply);
-    sherd_router_reply_fini(&reply);
+    sherd_late_reply_send(&late);
 }
 
 /* ---- The thread ---- */

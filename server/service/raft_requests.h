@@ -7,8 +7,7 @@
 
 #include "client/base/conf.h"
 #include "server/common/signals.h"
-#include "server/common/unread.h"
-#include "server/service/replies.h"
+#include "server/service/relayed/late_reply.h"
 
 /* Set the first group, and zero the rest. */
 struct sherd_raft_requests {
@@ -16,10 +15,7 @@ struct sherd_raft_requests {
     const struct sherd_local_clock *clock;
     const struct sherd_partitions *partitions;
     struct sherd_signals *signals;
-    struct sherd_replies *replies;
-    struct sherd_counters *counters;
-    struct sherd_unread *unread;
-    void *router;
+    struct sherd_outlet outlet;
     int epoll; /* gets an event without data whenever there are results */
 
     struct sherd_raft *raft; /* NULL: there is no thread */

@@ -1,0 +1,209 @@
+#include "server/origin/fetch.h"
+
+#include <sherd/async.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "client/base/clock.h"
+#include "server/origin/journal.h"
+
+/* Where the origin's bytes go: into memory, and into an upload once they are too many. */
+struct intake {
+    struct sherd_worker *worker;
+    struct sherd_version seen; /* zero: the cache has no space for a marker */
+    bool has_value;            /* `seen` is that of a value */
+    struct sherd_value small;
+    size_t capacity;
+    uint64_t size;
+    struct sherd_upload *upload;
+    enum sherd_outcome outcome;
+};
+
+static bool is_zero(struct sherd_version v) { return sherd_ballot_is_zero(sherd_ballot_of(v)); }
+
+/* A full cache has a write wait for space, which a reader need not. */
+static uint32_t step_ms_of(const struct sherd_worker *w)
+{
+    uint32_t half_ms = sherd_clock_ms_until(w->deadline_us) / 2 + 1;
+
+    return MIN(half_ms, SHERD_WORKER_STEP_MS);
+}
+
+/* Returns OK whether or not there is a value. */
+static enum sherd_outcome look(struct sherd_worker *w, struct sherd_version *seen, bool *has_value)
+{
+    struct sherd_op op = {.kind = SHERD_OP_LOOK, .tell_deletion = true};
+
+    *has_value = sherd_worker_run(w, &op) == SHERD_OK;
+    *seen = op.result.version;
+    sherd_value_fini(&op.result);
+    return op.outcome == SHERD_NOT_FOUND ? SHERD_OK : op.outcome;
+}
+
+/* Sets `seen`. The marker of another fetch serves as well as a new one. CONFLICT: begin again. */
+static enum sherd_outcome mark(struct intake *in)
+{
+    struct sherd_worker *w = in->worker;
+    struct sherd_op op = {.kind = SHERD_OP_MARK,
+                          .expires_ms = sherd_worker_deadline_ms(w),
+                          .timeout_ms = step_ms_of(w)};
+    enum sherd_outcome outcome = sherd_worker_run(w, &op);
+
+    if (outcome == SHERD_OK) in->seen = op.result.version;
+    if (outcome == SHERD_FULL) return SHERD_OK;
+    if (outcome == SHERD_UNCERTAIN || outcome == SHERD_TIMEOUT) return SHERD_CONFLICT;
+    if (outcome != SHERD_CONFLICT) return outcome;
+    outcome = look(w, &in->seen, &in->has_value);
+    return outcome == SHERD_OK && is_zero(in->seen) ? SHERD_CONFLICT : outcome;
+}
+
+static enum sherd_outcome keep(struct intake *in, struct sherd_bytes piece)
+{
+    if (in->size > in->capacity) {
+        size_t capacity = MIN(MAX(in->size, 2 * in->capacity), SHERD_VALUE_MAX);
+        void *data = realloc(in->small.data, capacity);
+
+        if (!data) return SHERD_NO_QUORUM;
+        in->small.data = data;
+        in->capacity = capacity;
+    }
+    if (piece.size != 0) memcpy((uint8_t *)in->small.data + in->small.size, piece.data, piece.size);
+    in->small.size += piece.size;
+    return SHERD_OK;
+}
+
+static enum sherd_outcome upload(struct intake *in, struct sherd_bytes piece)
+{
+    enum sherd_outcome outcome = SHERD_OK;
+
+    return sherd_put_write(in->upload, piece, &outcome) < 0 ? SHERD_NO_QUORUM : outcome;
+}
+
+static enum sherd_outcome begin_upload(struct intake *in)
+{
+    struct sherd_worker *w = in->worker;
+    const struct sherd_op fill = {
+        .kind = SHERD_OP_FILL, .ns = sherd_worker_ns(w), .key = w->key.name, .expect = in->seen};
+
+    if (is_zero(in->seen)) return SHERD_FULL;
+    if (sherd_put_open(w->client, &fill, sherd_clock_ms_until(w->deadline_us), &in->upload) < 0)
+        return SHERD_NO_QUORUM;
+    return upload(in, (struct sherd_bytes){in->small.data, in->small.size});
+}
+
+static enum sherd_outcome add(struct intake *in, struct sherd_bytes piece)
+{
+    in->size += piece.size;
+    if (atomic_load(in->worker->is_stopping)) return SHERD_NO_QUORUM;
+    if (sherd_rules_forbid(&in->worker->ns, in->size)) return SHERD_TOO_BIG;
+    if (in->size <= SHERD_VALUE_MAX) return keep(in, piece);
+
+    enum sherd_outcome outcome = in->upload ? SHERD_OK : begin_upload(in);
+
+    return outcome == SHERD_OK ? upload(in, piece) : outcome;
+}
+
+static bool on_piece(void *context, struct sherd_bytes piece)
+{
+    struct intake *in = context;
+
+    in->outcome = add(in, piece);
+    return in->outcome == SHERD_OK;
+}
+
+static enum sherd_outcome read_origin(struct intake *in)
+{
+    struct sherd_worker *w = in->worker;
+
+    if (!sherd_worker_backend(w)) return SHERD_ORIGIN_FAILED;
+    atomic_fetch_add(&w->counters->fetches, 1);
+
+    struct sherd_backend_result result = sherd_backend_get(
+        w->backend, w->key.name, (struct sherd_backend_sink){on_piece, in}, w->deadline_us);
+
+    if (in->outcome != SHERD_OK || result.status == SHERD_BACKEND_OK) return in->outcome;
+    if (result.status != SHERD_BACKEND_ABSENT) return sherd_worker_fail(w, &result);
+    atomic_fetch_add(&w->counters->absent, 1);
+    return SHERD_NOT_FOUND;
+}
+
+static enum sherd_outcome read_newest(struct intake *in)
+{
+    struct sherd_journal_entry entry = {0};
+    enum sherd_outcome outcome = sherd_journal_read(in->worker, &entry);
+
+    if (outcome == SHERD_NOT_FOUND) return read_origin(in);
+    in->small = entry.stored;
+    return outcome == SHERD_OK && entry.change.is_deletion ? SHERD_NOT_FOUND : outcome;
+}
+
+static enum sherd_outcome store(struct intake *in, struct sherd_fetch *fetch)
+{
+    const struct sherd_bytes value = {in->small.data, in->small.size};
+    struct sherd_op fill = {.kind = SHERD_OP_FILL,
+                            .value = value,
+                            .expect = in->seen,
+                            .timeout_ms = step_ms_of(in->worker)};
+    enum sherd_outcome outcome = SHERD_FULL;
+
+    if (in->upload) return sherd_put_commit(in->upload, &fill) < 0 ? SHERD_NO_QUORUM : fill.outcome;
+    if (!is_zero(in->seen)) outcome = sherd_worker_run(in->worker, &fill);
+    if (outcome == SHERD_OK || outcome == SHERD_CONFLICT) return outcome;
+    /* A refresh must not succeed while the old value may still be there. */
+    if (in->has_value) return outcome;
+    fetch->is_uncached = true;
+    fetch->value = in->small;
+    fetch->value.version = sherd_worker_uncached_version(value);
+    in->small = (struct sherd_value){0};
+    return SHERD_OK;
+}
+
+/* Those who have come during the fetch may be told NOT_FOUND only if nothing was written since. */
+static enum sherd_outcome confirm_absence(struct intake *in, struct sherd_fetch *fetch)
+{
+    struct sherd_op remove = {.kind = SHERD_OP_REMOVE, .expect = in->seen, .use_expect = true};
+    struct sherd_version now;
+    enum sherd_outcome outcome;
+    bool has_value;
+
+    fetch->is_uncached = is_zero(in->seen);
+    if (fetch->is_uncached) return SHERD_NOT_FOUND;
+    if (in->has_value) {
+        outcome = sherd_worker_run(in->worker, &remove);
+        return outcome == SHERD_OK ? SHERD_NOT_FOUND : outcome;
+    }
+    if (fetch->gather) fetch->gather(fetch->context);
+    outcome = look(in->worker, &now, &has_value);
+    if (outcome != SHERD_OK) return outcome;
+    return sherd_ballot_equal(sherd_ballot_of(now), sherd_ballot_of(in->seen)) ? SHERD_NOT_FOUND
+                                                                               : SHERD_CONFLICT;
+}
+
+/* CONFLICT: the key has changed meanwhile. */
+static enum sherd_outcome attempt(struct sherd_worker *w, struct sherd_fetch *fetch)
+{
+    struct intake in = {.worker = w};
+    enum sherd_outcome outcome = mark(&in);
+
+    if (outcome != SHERD_OK || (in.has_value && !fetch->is_refresh)) return outcome;
+    fetch->is_refresh = false; /* another attempt must not replace what has won against this one */
+    outcome = read_newest(&in);
+    if (outcome == SHERD_OK)
+        outcome = store(&in, fetch);
+    else if (outcome == SHERD_NOT_FOUND)
+        outcome = confirm_absence(&in, fetch);
+    sherd_put_end(in.upload);
+    sherd_value_fini(&in.small);
+    return outcome;
+}
+
+enum sherd_outcome sherd_fetch_run(struct sherd_worker *w, struct sherd_fetch *fetch)
+{
+    while (!sherd_worker_is_late(w)) {
+        enum sherd_outcome outcome = attempt(w, fetch);
+
+        if (outcome != SHERD_CONFLICT)
+            return outcome == SHERD_UNCERTAIN ? SHERD_NO_QUORUM : outcome;
+    }
+    return atomic_load(w->is_stopping) ? SHERD_NO_QUORUM : SHERD_TIMEOUT;
+}

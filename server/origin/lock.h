@@ -1,0 +1,35 @@
+/* lock.h - locks on a key that hold among all nodes, so that its agent may change at any time.
+ *
+ * A lock is a reserved key whose value is the cluster's time at which it lapses. That is so long
+ * after its holder's deadline that the holder has finished by then. */
+#ifndef SHERD_SERVER_ORIGIN_LOCK_H
+#define SHERD_SERVER_ORIGIN_LOCK_H
+
+#include "coord/map/claim.h"
+#include "server/origin/worker.h"
+
+/* The holder of the first may write the key, and that of the second may flush its journal. */
+#define SHERD_LOCK_WRITE SHERD_CLAIM_ORIGIN_LOCKS "w"
+#define SHERD_LOCK_FLUSH SHERD_CLAIM_ORIGIN_LOCKS "f"
+
+struct sherd_origin_lock {
+    const char *prefix; /* set by the caller: one of the above */
+    bool gives_up;      /* set by the caller: it does not wait for another holder */
+    bool has_lapsed; /* the last holder never released it, and may have left its work half done */
+    struct sherd_version version;
+    uint64_t safe_until_us;
+};
+
+/* Returns OK, TIMEOUT if another holds it, or why the cluster has failed. Never UNCERTAIN. */
+enum sherd_outcome sherd_origin_lock_take(struct sherd_worker *w, struct sherd_origin_lock *lock);
+
+/* Whether a step that begins now ends before the lock lapses. */
+bool sherd_origin_lock_is_safe(const struct sherd_origin_lock *lock);
+
+/* If this fails, the lock lapses. */
+void sherd_origin_lock_release(struct sherd_worker *w, const struct sherd_origin_lock *lock);
+
+/* Whether the key has such a lock, lapsed or not: OK, NOT_FOUND, or why that is not known. */
+enum sherd_outcome sherd_origin_lock_look(struct sherd_worker *w, const char *prefix);
+
+#endif

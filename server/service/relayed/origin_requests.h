@@ -1,0 +1,45 @@
+/* origin_requests.h - hands ORIGIN requests to the agent, and sends their results later.
+ *
+ * The agent is started when the map first has a namespace with an origin. */
+#ifndef SHERD_SERVER_SERVICE_RELAYED_ORIGIN_REQUESTS_H
+#define SHERD_SERVER_SERVICE_RELAYED_ORIGIN_REQUESTS_H
+
+#include <jansson.h>
+
+#include "client/base/conf.h"
+#include "server/access/access.h"
+#include "server/node/metadata.h"
+#include "server/service/relayed/late_reply.h"
+
+/* Set the first group, and zero the rest. */
+struct sherd_origin_requests {
+    const struct sherd_conf *conf;
+    const struct sherd_access *access;
+    const struct sherd_local_clock *clock;
+    const struct sherd_partitions *partitions;
+    const struct sherd_metadata *metadata;
+    struct sherd_outlet outlet;
+    int epoll; /* gets an event without data whenever there are results */
+
+    struct sherd_agent *agent; /* NULL: none was needed yet */
+    int notice;                /* an eventfd, while there is */
+    uint64_t map_version;      /* that was last looked at */
+    uint64_t retry_ms;
+};
+
+/* Answers all that is under way, so it comes before the router is closed. */
+void sherd_origin_requests_fini(struct sherd_origin_requests *q);
+
+/* Takes an ORIGIN that was admitted, and came in `session` with the message `in`. */
+void sherd_origin_requests_serve(struct sherd_origin_requests *q, const struct sherd_request *r,
+                                 uint64_t session, struct sherd_router_message *in,
+                                 struct sherd_router_reply *reply);
+
+/* Sends the results that have come, and follows the map. Call it in each turn. Returns true if it
+ * may have used the router. */
+bool sherd_origin_requests_step(struct sherd_origin_requests *q);
+
+/* Sets "origin" in a node's statistics, if it has an agent. */
+void sherd_origin_requests_report(const struct sherd_origin_requests *q, json_t *stats);
+
+#endif
