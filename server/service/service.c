@@ -22,6 +22,7 @@
 #include "server/service/credit.h"
 #include "server/service/mirror/mirror.h"
 #include "server/service/raft_requests.h"
+#include "server/service/relayed/origin_requests.h"
 #include "server/service/requests.h"
 #include "server/service/turn_limit.h"
 #include "server/upkeep/scan.h"
@@ -84,6 +85,7 @@ struct sherd_service {
     struct sherd_credit credit;
     struct sherd_mirror mirror;
     struct sherd_raft_requests raft;
+    struct sherd_origin_requests origin;
 
     struct sherd_service_socket tcp, inproc;
     struct sherd_unread *unread;            /* of `tcp` */
@@ -270,17 +272,29 @@ static void init_mirror(struct sherd_service *s)
 }
 
 /* It needs the sockets. */
-static void init_raft(struct sherd_service *s)
+static void init_relayed(struct sherd_service *s)
 {
+    const struct sherd_outlet outlet = {.replies = &s->replies,
+                                        .counters = &s->node.counters,
+                                        .unread = s->unread,
+                                        .router = s->tcp.router};
+
+    s->origin = (struct sherd_origin_requests){
+        .conf = s->conf,
+        .access = s->access,
+        .clock = &s->node.clock,
+        .partitions = &s->node.partitions,
+        .metadata = &s->node.metadata,
+        .outlet = outlet,
+        .epoll = s->epoll,
+    };
+    s->stats.origin = &s->origin;
     s->raft = (struct sherd_raft_requests){
         .conf = s->conf,
         .clock = &s->node.clock,
         .partitions = &s->node.partitions,
         .signals = s->signals,
-        .replies = &s->replies,
-        .counters = &s->node.counters,
-        .unread = s->unread,
-        .router = s->tcp.router,
+        .outlet = outlet,
         .epoll = s->epoll,
     };
 }
@@ -341,7 +355,7 @@ int sherd_service_open(const struct sherd_conf *conf, struct sherd_access *acces
         sherd_service_close(s);
         return rc;
     }
-    init_raft(s);
+    init_relayed(s);
     s->node.clock.now_ms = s->node.clock.started_ms =
         sherd_clock_now_us() / 1000; /* the store may have taken long */
     *out = s;
@@ -367,6 +381,7 @@ bool sherd_service_has_image(const struct sherd_service *s)
 void sherd_service_save_image(struct sherd_service *s)
 {
     sherd_raft_requests_fini(&s->raft); /* it sends its last answers */
+    sherd_origin_requests_fini(&s->origin);
     zmq_close(s->tcp.router);
     s->tcp.router = NULL;
     sherd_image_save(&s->node.metadata, s->conf);
@@ -376,6 +391,7 @@ void sherd_service_close(struct sherd_service *s)
 {
     if (!s) return;
     sherd_raft_requests_fini(&s->raft);
+    sherd_origin_requests_fini(&s->origin);
     sherd_address_follower_fini(&s->follower);
     if (s->tcp.router) zmq_close(s->tcp.router);
     if (s->inproc.router) zmq_close(s->inproc.router);
@@ -441,6 +457,8 @@ static void serve_record(struct sherd_service *s, struct sherd_request *r,
         sherd_contention_queue(&s->contention, r, e->session, &s->in.identity, reply);
     else if (r->kind == SHERD_RAFT && !is_local)
         sherd_raft_requests_serve(&s->raft, r, e->session, &s->in, reply);
+    else if (r->kind == SHERD_ORIGIN && !is_local)
+        sherd_origin_requests_serve(&s->origin, r, e->session, &s->in, reply);
     else if (r->kind == SHERD_MIRROR)
         sherd_mirror_serve(&s->mirror, r, is_local, reply);
     else if (r->kind == SHERD_RESERVE && !is_local)
@@ -713,6 +731,7 @@ static int turn(struct sherd_service *s)
     if (sherd_contention_hand_out_turns(&s->contention, s->tcp.router))
         s->tcp.may_have_messages = true;
     if (sherd_raft_requests_step(&s->raft)) s->tcp.may_have_messages = true;
+    if (sherd_origin_requests_step(&s->origin)) s->tcp.may_have_messages = true;
     if (sherd_address_follow(&s->follower, s->node.clock.now_ms)) s->tcp.may_have_messages = true;
     /* After the answers, and faster than values come. */
     sherd_prefault_step(&s->budget.prefault, PREFAULT_BYTES_MIN + 2 * turn_bytes(s));
@@ -743,7 +762,7 @@ static void await_messages(struct sherd_service *s, int wait_ms)
     if (s->tcp.may_have_messages || s->inproc.may_have_messages) wait_ms = 0;
     count = epoll_wait(s->epoll, events, 3, wait_ms);
     for (int i = 0; i < count; i++) {
-        struct sherd_service_socket *socket = events[i].data.ptr; /* NULL: Raft has results */
+        struct sherd_service_socket *socket = events[i].data.ptr; /* NULL: there are results */
         if (socket) socket->may_have_messages = true;
     }
 }
