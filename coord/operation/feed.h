@@ -13,6 +13,10 @@
 
 enum { SHERD_FEED_MAX = 24 };
 
+/* A flag of LIST CHANGES. The node then also reports each undecided entry when it accepts it, as an
+ * item whose only entry is not committed. All who ask get those items, and a watch ignores them. */
+enum { SHERD_FEED_WITH_ATTEMPTS = 1 };
+
 struct sherd_feed_entry {
     struct sherd_ballot ballot, version;
     struct sherd_meta meta;

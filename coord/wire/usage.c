@@ -9,14 +9,16 @@
 
 enum {
     HEAD_BYTES = 2 + 4 + 8,
+    READS_BYTES_MAX = 4 + 8 * SHERD_USAGE_SOURCES,
+    HAS_READS = 1 << SHERD_USAGE_KINDS, /* in the mask of the kinds */
     TALLY_BYTES_MAX = sizeof(struct sherd_tally) + 4 + 4,
 };
 
-_Static_assert(HEAD_BYTES + (size_t)SHERD_USAGE_KINDS * TALLY_BYTES_MAX +
+_Static_assert(HEAD_BYTES + READS_BYTES_MAX + (size_t)SHERD_USAGE_KINDS * TALLY_BYTES_MAX +
                        SHERD_USAGE_SAMPLES_MAX * sizeof(struct sherd_sampled_key) <=
                    SHERD_USAGE_BYTES_MAX,
                "every report fits");
-_Static_assert(SHERD_USAGE_KINDS < 32 && SHERD_OUTCOME_COUNT < 32 && SHERD_LATENCY_BUCKETS < 32,
+_Static_assert(SHERD_USAGE_KINDS < 31 && SHERD_OUTCOME_COUNT < 32 && SHERD_LATENCY_BUCKETS < 32,
                "each has a bit in a mask");
 
 const uint32_t sherd_latency_bounds_us[SHERD_LATENCY_BOUNDS] = {
@@ -46,6 +48,12 @@ void sherd_tally_count(struct sherd_tally *t, enum sherd_outcome outcome, uint64
 static void add(uint64_t *sum, uint64_t more)
 {
     *sum = more < INT64_MAX - *sum ? *sum + more : INT64_MAX;
+}
+
+void sherd_usage_add_reads(uint64_t sums[SHERD_USAGE_SOURCES], const struct sherd_usage *more)
+{
+    for (unsigned i = 0; i < SHERD_USAGE_SOURCES; i++)
+        add(&sums[i], more->reads[i]);
 }
 
 void sherd_tally_add(struct sherd_tally *t, const struct sherd_tally *more)
@@ -81,6 +89,13 @@ static uint8_t *put_counts(uint8_t *start, const uint64_t *counts, unsigned leng
     return at;
 }
 
+static bool has_reads(const struct sherd_usage *u)
+{
+    for (unsigned i = 0; i < SHERD_USAGE_SOURCES; i++)
+        if (u->reads[i] != 0) return true;
+    return false;
+}
+
 size_t sherd_usage_encode(const struct sherd_usage *u, uint16_t ns,
                           uint8_t out[SHERD_USAGE_BYTES_MAX])
 {
@@ -96,6 +111,10 @@ size_t sherd_usage_encode(const struct sherd_usage *u, uint16_t ns,
         at = sherd_bytes_put_u64(at, t->latency_us_sum);
         at = put_counts(at, t->outcomes, SHERD_OUTCOME_COUNT);
         at = put_counts(at, t->buckets, SHERD_LATENCY_BUCKETS);
+    }
+    if (has_reads(u)) {
+        kinds |= HAS_READS;
+        at = put_counts(at, u->reads, SHERD_USAGE_SOURCES);
     }
     sherd_bytes_put_u32(mask_at, kinds);
     at = sherd_bytes_put_u64(at, u->key_uses);
@@ -158,12 +177,15 @@ int sherd_usage_decode(struct sherd_bytes body, struct sherd_usage *out, uint16_
     struct sherd_bytes_reader in = sherd_bytes_read(body);
 
     memset(out->tallies, 0, sizeof(out->tallies));
+    memset(out->reads, 0, sizeof(out->reads));
     *ns = sherd_bytes_take_u16(&in);
 
-    uint32_t kinds = take_mask(&in, SHERD_USAGE_KINDS);
+    uint32_t kinds = take_mask(&in, SHERD_USAGE_KINDS + 1);
 
     for (unsigned kind = 0; kind < SHERD_USAGE_KINDS; kind++)
         if (kinds >> kind & 1) take_tally(&in, &out->tallies[kind]);
+    if (kinds & HAS_READS)
+        sherd_bytes_require(&in, take_counts(&in, out->reads, SHERD_USAGE_SOURCES) != 0);
     out->key_uses = sherd_bytes_take_u64(&in);
     sherd_bytes_require(&in, out->key_uses <= COUNT_MAX);
     for (unsigned i = 0; i < sherd_usage_sample_count(out); i++)

@@ -40,6 +40,7 @@ enum sherd_usage_kind {
 enum {
     SHERD_LATENCY_BOUNDS = 17,
     SHERD_LATENCY_BUCKETS = SHERD_LATENCY_BOUNDS + 1, /* the last is for everything above */
+    SHERD_USAGE_SOURCES = 4,                          /* those of enum sherd_read_source */
     SHERD_USAGE_SAMPLES_MAX = 32,
     SHERD_USAGE_KEY_BYTES_MAX = 250, /* a longer key is sampled as its beginning */
     SHERD_USAGE_BYTES_MAX = 16 << 10,
@@ -63,7 +64,8 @@ struct sherd_sampled_key {
 
 struct sherd_usage {
     struct sherd_tally tallies[SHERD_USAGE_KINDS];
-    uint64_t key_uses;                                         /* how often a key was used */
+    uint64_t reads[SHERD_USAGE_SOURCES]; /* the gets, by how they were answered */
+    uint64_t key_uses;                   /* how often a key was used */
     struct sherd_sampled_key samples[SHERD_USAGE_SAMPLES_MAX]; /* drawn uniformly from those uses */
 };
 
@@ -77,6 +79,7 @@ const char *sherd_usage_kind_name(enum sherd_usage_kind kind);
 void sherd_tally_count(struct sherd_tally *t, enum sherd_outcome outcome, uint64_t latency_us);
 
 /* Each figure stops at INT64_MAX, which JSON still holds. */
+void sherd_usage_add_reads(uint64_t sums[SHERD_USAGE_SOURCES], const struct sherd_usage *more);
 void sherd_tally_add(struct sherd_tally *t, const struct sherd_tally *more);
 
 uint64_t sherd_tally_total(const struct sherd_tally *t);

@@ -33,6 +33,7 @@ struct sherd_changes {
     struct sherd_writer_buffer half[2]; /* items; the newer one first */
     uint64_t end;                       /* position behind the newest; 0: nobody watches */
     uint64_t asked_ms;                  /* when somebody asked last */
+    bool has_attempts;                  /* somebody has asked with SHERD_FEED_WITH_ATTEMPTS */
     /* For each block of each half, where the item begins that holds its first byte. */
     uint32_t item_at[2][SHERD_CHANGES_BLOCKS];
 };

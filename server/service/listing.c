@@ -8,6 +8,7 @@
 #include <sherd/ecc.h>
 
 #include "coord/base/bytes.h"
+#include "coord/operation/feed.h"
 #include "server/common/dead_page.h"
 #include "server/service/range_digest.h"
 
@@ -402,6 +403,7 @@ static void list_changes(struct sherd_listing *l, const struct sherd_request *r,
                  : -ENOMEM;
 
     if (rc < 0) l->counters->no_memory++; /* an empty page, which is none of these */
+    if (rc >= 0 && (r->flags & SHERD_FEED_WITH_ATTEMPTS)) l->changes->has_attempts = true;
     if (rc >= 0) put_origin(l, l->page.data + SHERD_CHANGES_ORIGIN_AT);
     if (rc == 1) a->flags |= SHERD_ANSWER_END;
 }

@@ -122,7 +122,8 @@ static bool take_page(struct sherd_watch_stream *s, struct sherd_bytes body)
     }
     s->position = next;
     while (s->position != 0 && (rc = sherd_wire_next_item(body, &at, &key, entries, &count)) == 0)
-        if (count > 0) add_item(s->owner, s->node, key, entries, count);
+        if (count > 0 && entries[count - 1].committed)
+            add_item(s->owner, s->node, key, entries, count);
     if (rc == -EBADMSG) s->position = 0; /* what follows in it is not known */
     return rc != -EBADMSG;
 }

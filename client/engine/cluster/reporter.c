@@ -9,6 +9,7 @@
 enum { REPORT_US = 1000000 };
 
 _Static_assert((int)SHERD_USAGE_TAKE == (int)SHERD_OP_TAKE, "the kinds begin with the public ones");
+_Static_assert((int)SHERD_USAGE_SOURCES == (int)SHERD_READ_SOURCES, "each source has a count");
 
 void sherd_reporter_fini(struct sherd_reporter *r)
 {
@@ -40,6 +41,14 @@ void sherd_reporter_count(struct sherd_reporter *r, uint32_t ns, enum sherd_usag
     uint64_t now_us = r->peers->now_us;
 
     if (usage) sherd_tally_count(&usage->tallies[kind], outcome, now_us - MIN(begun_us, now_us));
+}
+
+void sherd_reporter_count_read(struct sherd_reporter *r, uint32_t ns, enum sherd_read_source source)
+{
+    struct sherd_usage *usage = usage_of(r, sherd_ns_number(ns));
+
+    r->reads[source]++;
+    if (usage) usage->reads[source]++;
 }
 
 /* Knuth's linear congruential generator, of which only the high bits are good. */

@@ -8,6 +8,8 @@
 #ifndef SHERD_CLIENT_ENGINE_CLUSTER_REPORTER_H
 #define SHERD_CLIENT_ENGINE_CLUSTER_REPORTER_H
 
+#include <sherd/sherd.h>
+
 #include "client/engine/cluster/identity.h"
 #include "coord/wire/usage.h"
 
@@ -24,8 +26,9 @@ struct sherd_reporter {
         uint32_t ns;
         struct sherd_usage *usage; /* allocated at the first use of this place */
     } places[SHERD_REPORTER_PLACES];
-    unsigned used;   /* places, from the first on */
-    uint64_t due_us; /* of the next report, if any place is used */
+    unsigned used;                      /* places, from the first on */
+    uint64_t due_us;                    /* of the next report, if any place is used */
+    uint64_t reads[SHERD_READ_SOURCES]; /* in all namespaces, reported or not */
 };
 
 void sherd_reporter_fini(struct sherd_reporter *r);
@@ -33,6 +36,17 @@ void sherd_reporter_fini(struct sherd_reporter *r);
 /* Counts an operation that ends in this turn. It reads no clock. */
 void sherd_reporter_count(struct sherd_reporter *r, uint32_t ns, enum sherd_usage_kind kind,
                           enum sherd_outcome outcome, uint64_t begun_us);
+
+/* Says how a get was answered, which sherd_reporter_count() has counted. */
+void sherd_reporter_count_read(struct sherd_reporter *r, uint32_t ns,
+                               enum sherd_read_source source);
+
+/* The source of a get that went to the cluster. */
+static inline enum sherd_read_source sherd_read_source_of(enum sherd_outcome outcome)
+{
+    if (outcome == SHERD_TOO_BIG) return SHERD_READ_SKIP;
+    return outcome == SHERD_OK ? SHERD_READ_REMOTE_HIT : SHERD_READ_MISS;
+}
 
 /* Offers a caller's key to the sample from which the nodes learn the hot keys. */
 void sherd_reporter_note_key(struct sherd_reporter *r, uint32_t ns, struct sherd_bytes key);

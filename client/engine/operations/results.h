@@ -17,6 +17,11 @@ struct sherd_results {
     bool (*take_miss)(void *context, struct sherd_op *op, const struct sherd_namespace *ns);
     void *miss_context;
 
+    /* May be NULL. It sees each operation that the cluster has answered, before its caller does.
+     * `begun_us` is 0 for one that is not counted. */
+    void (*observe)(void *observer, struct sherd_op *op, uint64_t begun_us);
+    void *observer;
+
     int finished; /* operations, since the owner last cleared this */
 };
 
@@ -26,6 +31,9 @@ void sherd_results_answer(struct sherd_results *results, struct sherd_run *run);
 /* Ends an operation that has no run, with no result but its outcome. */
 void sherd_results_end(struct sherd_results *results, struct sherd_op *op,
                        enum sherd_outcome outcome);
+
+/* Ends a GET whose results the near cache has filled in. */
+void sherd_results_end_local_hit(struct sherd_results *results, struct sherd_op *op);
 
 /* The results of an operation that has succeeded without a run. */
 struct sherd_op_yield {

@@ -21,6 +21,7 @@ int sherd_activity_add(struct sherd_activity *a, struct sherd_bytes body,
     place->id = id;
     for (unsigned kind = 0; kind < SHERD_USAGE_KINDS; kind++)
         sherd_tally_add(&place->tallies[kind], &usage.tallies[kind]);
+    sherd_usage_add_reads(place->reads, &usage);
     sherd_hot_keys_add(&place->hot_keys, &usage, now_ms);
     return 0;
 }

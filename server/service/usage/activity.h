@@ -12,6 +12,7 @@
 struct sherd_namespace_activity {
     uint16_t id;
     struct sherd_tally tallies[SHERD_USAGE_KINDS];
+    uint64_t reads[SHERD_USAGE_SOURCES];
     struct sherd_hot_keys hot_keys;
 };
 

@@ -53,7 +53,8 @@ static struct sherd_bytes page_of_changes(uint64_t from, size_t size)
     uint8_t *room = rooms[from];
     const struct sherd_entry entry = {
         .ballot = {1, 1, 1},
-          .version = {1, 1, 1}
+          .version = {1, 1, 1},
+          .committed = true
     };
     struct sherd_writer_buffer page = {room, HEAD_BYTES, size};
     char key[16];
