@@ -6,7 +6,7 @@
 #define SHERD_CLIENT_GATEWAY_CORE_LOOP_H
 
 #include <bsd/sys/queue.h>
-#include <sherd/sherd.h>
+#include <sherd/near.h>
 
 #include "client/base/conf.h"
 #include "client/gateway/core/limits.h"
@@ -14,8 +14,9 @@
 
 /* What the threads of a gateway share. Only the counters change after the start. */
 struct gateway {
-    struct sherd_options cluster; /* for a thread that needs a client of its own */
-    const char *ns;               /* the namespace of Redis, memcached and /cache */
+    struct sherd_options cluster;   /* for a thread that needs a client of its own */
+    struct sherd_near_options near; /* of each thread; without `bytes` there is no near cache */
+    const char *ns;                 /* the namespace of Redis, memcached and /cache */
     unsigned threads, connections_max;
     uint64_t started_ms; /* by gateway_now_ms() */
     struct sherd_conf_gateway settings;
