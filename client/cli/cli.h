@@ -72,6 +72,7 @@ enum cli_option {
     CLI_MIN_SHARDS,
     CLI_LOST,
     CLI_NUL,
+    CLI_VERBOSE,
     CLI_ATTR,
     CLI_VERIFY,
     CLI_ROLE,
@@ -116,7 +117,8 @@ struct cli_attributes {
 struct cli_options {
     bool json, help, version, watch, accept_loss, gateway, purge, existing, lost, verify;
     bool null, s3;
-    unsigned questions;                         /* how often -h, --help or --version was given */
+    unsigned questions; /* how often -h, --help or --version was given */
+    bool verbose;
     cli_option_set given;                       /* CLI_TAKES() of what the command line has */
     const char *dir, *conf, *seeds, *name, *ns; /* NULL: not given */
     const char *file, *out, *range, *list, *sums, *prefix, *after; /* NULL: not given */

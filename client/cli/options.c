@@ -123,6 +123,7 @@ static const struct row {
     [CLI_MIN_SHARDS] = {"min-shards", NUMBER, FIELD(min_shards), 0, SHERD_SLOTS_MAX, "N",
                         "refuse a write that would have fewer shards; 0: the default"},
     [CLI_LOST] = {"lost", FLAG, FIELD(lost), 0, 0, "", "only the keys whose values are lost"},
+    [CLI_VERBOSE] = {"verbose", FLAG, FIELD(verbose), 0, 0, "", "say how the read was answered; also -v"},
     [CLI_NUL] = {"null", FLAG, FIELD(null), 0, 0, "", "end each key with NUL, not a newline; also -0"},
     [CLI_ATTR] = {"attr", ATTRIBUTE, FIELD(attributes), 0, 0, "NAME=VALUE",
                   "store this attribute with the value; may be repeated"},
@@ -384,10 +385,11 @@ static int take_next(struct cli *cli, int argc, char **argv, const struct option
                   strcmp(cli->words[0], cli_scan.name) == 0;
     int answer = is_negative_number(argv[optind]) && !is_nul
                      ? -1
-                     : getopt_long(argc, argv, "+:0hn:", longs, NULL);
+                     : getopt_long(argc, argv, "+:0hn:v", longs, NULL);
 
     if (answer == SHORT_HELP) answer = FIRST_LONG + CLI_HELP;
     if (answer == '0') answer = FIRST_LONG + CLI_NUL;
+    if (answer == 'v') answer = FIRST_LONG + CLI_VERBOSE;
     if (answer == SHORT_NS) answer = FIRST_LONG + CLI_NS;
     if (answer >= FIRST_LONG) {
         const struct row *row = &rows[answer - FIRST_LONG];

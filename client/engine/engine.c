@@ -10,6 +10,7 @@
 #include "client/base/clock.h"
 #include "client/base/test_hooks.h"
 #include "client/engine/inspect.h"
+#include "client/engine/near/near.h"
 #include "client/engine/operations/deadlines.h"
 #include "client/engine/raft/queue.h"
 #include "client/engine/refused.h"
@@ -24,6 +25,7 @@ enum {
     TICK_US = 50000,    /* as the peers'; ours only while anything is under way */
     LINGER_US = 150000, /* and at most a tick more */
     DRAINS_MAX = 3,
+    HITS_ONLY_US = 500, /* for so long after a turn, a poll that ends local hits needs no other */
 };
 
 _Static_assert((int)SHERD_TIMER_RUN != (int)SHERD_TIMER_CALL, "runs and calls share the timers");
@@ -62,6 +64,8 @@ struct sherd_engine {
 
     struct sherd_relay relay;
     struct sherd_raft_queue raft;
+
+    struct sherd_near *near; /* NULL: there is no near cache */
 
     pid_t opener;
     bool is_polling;
@@ -282,9 +286,14 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     return 0;
 }
 
+static bool has_hits(const struct sherd_engine *e)
+{
+    return e->near && sherd_near_has_hits(e->near);
+}
+
 static bool is_busy(const struct sherd_engine *e)
 {
-    return e->pool.active_runs > 0 || e->calls.active > 0 || e->waiting.first ||
+    return e->pool.active_runs > 0 || e->calls.active > 0 || e->waiting.first || has_hits(e) ||
            sherd_alarms_are_set(&e->alarms);
 }
 
@@ -302,6 +311,8 @@ static void wait_for_credit(struct sherd_engine *e)
 void sherd_engine_close(struct sherd_engine *e)
 {
     if (!e) return;
+    sherd_near_free(e->near);
+    e->near = NULL;
     sherd_stepper_end_answered(&e->stepper);
     wait_for_credit(e);
     sherd_reporter_send(&e->reporter);
@@ -405,6 +416,10 @@ static bool turn(struct sherd_engine *e, uint64_t away_us)
     if (e->waiting.first) sherd_admission_expire(&e->admission);
     sherd_current_map_ask_if_missing(&e->current);
     has_rung = sherd_alarms_run(&e->alarms, e->peers.now_us);
+    if (e->near) {
+        sherd_near_deliver(e->near);
+        sherd_near_follow(e->near, e->peers.now_us);
+    }
     start_and_flush(e);
     return has_rung || (was_holding && !sherd_engine_is_holding(e)) || e->results.finished > 0 ||
            e->calls.has_ended || e->routing.has_news;
@@ -413,7 +428,8 @@ static bool turn(struct sherd_engine *e, uint64_t away_us)
 static bool has_work(const struct sherd_engine *e)
 {
     return e->connector.has_new_map || !sherd_inbox_is_empty(&e->inbox) || e->calls.first_failed ||
-           sherd_peers_must_check(&e->peers) || sherd_admission_can_start(&e->admission);
+           sherd_peers_must_check(&e->peers) || has_hits(e) ||
+           sherd_admission_can_start(&e->admission);
 }
 
 /* When the next turn is due, if nothing arrives before. */
@@ -425,6 +441,7 @@ static uint64_t due_us(const struct sherd_engine *e)
 
     if (has_work(e)) return e->peers.now_us;
     if (look_us < next_us) next_us = look_us;
+    if (e->near) next_us = MIN(next_us, sherd_near_due_us(e->near));
     next_us = MIN(next_us, sherd_reporter_due_us(&e->reporter));
     /* Often, as in a caller's loop long sleeps hardly count as polled time. */
     if (sherd_seeds_are_voting(&e->seeds))
@@ -439,6 +456,13 @@ static uint64_t due_us(const struct sherd_engine *e)
     return next_us;
 }
 
+/* True if a poll has nothing to do but to end local hits, which needs no system call. */
+static bool has_only_hits(const struct sherd_engine *e, uint64_t away_us)
+{
+    return has_hits(e) && away_us < HITS_ONLY_US && !e->waiting.first && e->pool.active_runs == 0 &&
+           e->flush_us == UINT64_MAX && !sherd_alarms_are_set(&e->alarms);
+}
+
 static int poll_until(struct sherd_engine *e, int timeout_ms)
 {
     uint64_t begun_us = sherd_clock_now_us(), away_us = begun_us - e->peers.now_us;
@@ -447,6 +471,10 @@ static int poll_until(struct sherd_engine *e, int timeout_ms)
 
     e->results.finished = 0;
     e->calls.has_ended = e->routing.has_news = false;
+    if (has_only_hits(e, away_us)) {
+        sherd_near_deliver(e->near);
+        return e->results.finished;
+    }
     e->peers.now_us = begun_us;
     if (timeout_ms >= 0) end_us = begun_us + (uint64_t)timeout_ms * 1000;
     for (;;) {
@@ -510,11 +538,16 @@ int sherd_engine_next_timeout_ms(const struct sherd_engine *e)
 
 int sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op)
 {
-    return sherd_waiting_add(&e->waiting, op);
+    int rc = sherd_waiting_add(&e->waiting, op);
+
+    if (rc == 0 && e->near) sherd_near_note_submitted(e->near, op);
+    return rc;
 }
 
 int sherd_engine_submit_counted(struct sherd_engine *e, struct sherd_op *op)
 {
+    if (e->near && sherd_near_take(e->near, op)) return 0;
+
     int rc = sherd_engine_submit(e, op);
 
     if (rc == 0) sherd_waiting_mark_counted(&e->waiting, op);
@@ -524,7 +557,10 @@ int sherd_engine_submit_counted(struct sherd_engine *e, struct sherd_op *op)
 void sherd_engine_count(struct sherd_engine *e, uint32_t ns, enum sherd_usage_kind kind,
                         enum sherd_outcome outcome, uint64_t begun_us)
 {
+    enum sherd_read_source source = e->near ? SHERD_READ_SKIP : sherd_read_source_of(outcome);
+
     sherd_reporter_count(&e->reporter, ns, kind, outcome, begun_us);
+    if (kind == SHERD_USAGE_GET) sherd_reporter_count_read(&e->reporter, ns, source);
 }
 
 void sherd_engine_note_key(struct sherd_engine *e, uint32_t ns, struct sherd_bytes key)
@@ -532,8 +568,23 @@ void sherd_engine_note_key(struct sherd_engine *e, uint32_t ns, struct sherd_byt
     sherd_reporter_note_key(&e->reporter, ns, key);
 }
 
+int sherd_engine_enable_near(struct sherd_engine *e, const struct sherd_near_options *options)
+{
+    const struct sherd_near_parts parts = {&e->calls, &e->current, &e->timekeeper, &e->results};
+
+    return e->near ? -EEXIST : sherd_near_new(options, &parts, &e->near);
+}
+
+void sherd_engine_describe_near(const struct sherd_engine *e, struct sherd_near_stats *out)
+{
+    *out = (struct sherd_near_stats){0};
+    memcpy(out->reads, e->reporter.reads, sizeof(out->reads));
+    if (e->near) sherd_near_fill_stats(e->near, out);
+}
+
 void sherd_engine_forget(struct sherd_engine *e, struct sherd_op *op)
 {
+    if (e->near) sherd_near_forget(e->near, op);
     sherd_raft_queue_forget(&e->raft, op);
     sherd_admission_forget(&e->admission, op);
 }

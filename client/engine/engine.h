@@ -28,6 +28,8 @@
 #include "coord/wire/usage.h"
 
 struct sherd_engine;
+struct sherd_near_options;
+struct sherd_near_stats;
 struct zmq_msg_t;
 
 struct sherd_engine_config {
@@ -65,6 +67,10 @@ int sherd_engine_submit_counted(struct sherd_engine *e, struct sherd_op *op);
 void sherd_engine_count(struct sherd_engine *e, uint32_t ns, enum sherd_usage_kind kind,
                         enum sherd_outcome outcome, uint64_t begun_us);
 void sherd_engine_note_key(struct sherd_engine *e, uint32_t ns, struct sherd_bytes key);
+
+/* See sherd_near_enable() and sherd_near_describe(). Only operations that count can be hits. */
+int sherd_engine_enable_near(struct sherd_engine *e, const struct sherd_near_options *options);
+void sherd_engine_describe_near(const struct sherd_engine *e, struct sherd_near_stats *out);
 
 /* Sets an alarm (alarms.h) for a time of sherd_clock_now_us(), or for the next turn if that is 0.
  * It must stay where it is until it has rung, is cancelled, or the engine is closed. Cancelling one

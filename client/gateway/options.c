@@ -29,6 +29,8 @@ static const struct sherd_option table[] = {
     {"s3-upload-idle", "TIME", .help = "abort multipart uploads that pause so long (default: 7d)"},
     {"threads", "N", .help = "threads that serve clients (default: 1)"},
     {"max-connections", "N", .help = "connections of all protocols together (default: 16384)"},
+    {"near-cache", "SIZE", .help = "answer reads from so much memory of the gateway (default: 0)"},
+    {"near-staleness", "TIME", .help = "how old such an answer may be (default: 250ms)"},
     {"auth", .help = "clients must sign in, although the cluster has no keys"},
     {"tls-cert-path", "FILE", .help = "the certificate chain for TLS, in PEM"},
     {"tls-key-path", "FILE", .help = "its private key"},
@@ -100,6 +102,26 @@ static void set_s3(struct gateway_options *o)
     if (idle && (sherd_parse_duration(idle->value, 0, idle_ms) < 0 || *idle_ms == 0))
         sherd_daemon_fail(SHERD_EXIT_USAGE, "%s must be a time such as 12h or 7d, not '%s'",
                           idle->origin, idle->value);
+}
+
+/* Each thread gets an equal share. */
+static void set_near_cache(struct gateway_options *o)
+{
+    const struct sherd_argument *size = sherd_arguments_find(&o->arguments, "near-cache");
+    const struct sherd_argument *time = sherd_arguments_find(&o->arguments, "near-staleness");
+    uint64_t bytes = 0, ms = 0;
+
+    if (size && (sherd_parse_size(size->value, &bytes) < 0 ||
+                 (bytes != 0 && bytes / o->gateway.threads < SHERD_NEAR_BYTES_MIN)))
+        sherd_daemon_fail(SHERD_EXIT_USAGE,
+                          "%s must be 0, or a size with at least 64KiB for each thread, not '%s'",
+                          size->origin, size->value);
+    if (time && (sherd_parse_duration(time->value, 0, &ms) < 0 ||
+                 ms < SHERD_NEAR_STALENESS_MS_MIN || ms > SHERD_NEAR_STALENESS_MS_MAX))
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "%s must be a time from 10ms to 60s, not '%s'",
+                          time->origin, time->value);
+    o->gateway.near = (struct sherd_near_options){
+        .bytes = bytes / o->gateway.threads, .staleness_ms = (uint32_t)ms, .on_request = true};
 }
 
 /* Returns the one of --dir, --conf and --seeds that counts, or NULL. Any of them on the command
@@ -191,6 +213,7 @@ void gateway_options_parse(struct gateway_options *o, int argc, char **argv)
     o->gateway.threads = number_of(o, "threads", 1, GATEWAY_THREADS_MAX);
     o->gateway.connections_max =
         number_of(o, "max-connections", GATEWAY_CONNECTIONS_DEFAULT, CONNECTIONS_MAX);
+    set_near_cache(o);
     o->needs_users = sherd_arguments_find(given, "auth") != NULL;
     o->needs_tls =
         sherd_arguments_find(given, "tls-cert-path") || sherd_arguments_find(given, "tls-key-path");

@@ -28,6 +28,8 @@
       "Latency of those operations, as the clients measured it.") \
     X(HITS, counter, "sherd_hits_total", "namespace", "Reported reads that found a value.") \
     X(MISSES, counter, "sherd_misses_total", "namespace", "Reported reads that found no value.") \
+    X(READS, counter, "sherd_reads_total", "namespace,source", \
+      "Reported reads by how they were answered: local_hit, remote_hit, miss or skip.") \
     X(REQUESTS, counter, "sherd_shard_requests_total", "", \
       "Requests that this node served. One operation makes several.") \
     X(RECEIVED_BYTES, counter, "sherd_received_bytes_total", "", \

@@ -133,6 +133,19 @@ static void tell_change(struct sherd_key_requests *k, const struct sherd_store_k
     if (count > 0) sherd_changes_add(k->changes, key->key, entries, count);
 }
 
+/* For near caches: the entry of this ballot may become visible without any further request. */
+static void tell_attempt(struct sherd_key_requests *k, const struct sherd_request *r,
+                         const struct sherd_record *record)
+{
+    for (uint8_t i = 0; i < record->count; i++) {
+        struct sherd_entry entry = record->entries[i];
+
+        if (entry.committed || !sherd_ballot_equal(entry.ballot, r->ballot)) continue;
+        entry.shard = (struct sherd_bytes){NULL, 0};
+        sherd_changes_add(k->changes, r->key, &entry, 1);
+    }
+}
+
 /* This node's own repair is told that a suspect shard is missing, so that it makes one from the
  * others, verifies it, and inserts it. To everybody else the shard stays available. */
 static void hide_shards(struct sherd_answer *a)
@@ -272,6 +285,7 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     if (env.is_suspect && r->kind == SHERD_READ) hide_shards(&answer);
     if (env.is_suspect && change.put_committed) sherd_records_clear_suspect(k->records, &key);
     if (is_watched) tell_change(k, &key, &before, &record);
+    if (k->changes->has_attempts && change.put) tell_attempt(k, r, &record);
     if (may_commit) sherd_large_values_note_step(k->large, state, r->key, &stood, &record);
     sherd_caches_warm(k->caches, &key, &record, cached, r);
     note_follow_ups(k, r, &key, &change);

@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 
 #include <jansson.h>
+#include <sherd/near.h>
 
 #include "server/service/namespace_stats.h"
 
@@ -273,6 +274,15 @@ static json_t *tally_json(const char *ns, enum sherd_usage_kind kind, const stru
                      "latency_buckets", buckets);
 }
 
+static void append_reads(json_t *array, const char *ns, const uint64_t reads[SHERD_USAGE_SOURCES])
+{
+    for (enum sherd_read_source source = 0; source < SHERD_READ_SOURCES; source++)
+        if (reads[source] != 0)
+            json_array_append_new(array, json_pack("{s:s,s:s,s:o}", "ns", ns, "source",
+                                                   sherd_read_source_name(source), "count",
+                                                   number(reads[source])));
+}
+
 static void append_hot_keys(json_t *array, const char *ns, const struct sherd_hot_keys *hot_keys,
                             uint64_t now_ms)
 {
@@ -291,6 +301,7 @@ static void set_activity(json_t *out, const struct sherd_node_stats *s,
 {
     const struct sherd_namespaces *all = &s->partitions->namespaces;
     json_t *bounds = json_array(), *operations = json_array(), *hot_keys = json_array();
+    json_t *reads = json_array();
 
     for (unsigned i = 0; i < SHERD_LATENCY_BOUNDS; i++)
         json_array_append_new(bounds, number(sherd_latency_bounds_us[i]));
@@ -301,10 +312,12 @@ static void set_activity(json_t *out, const struct sherd_node_stats *s,
         for (enum sherd_usage_kind kind = 0; kind < SHERD_USAGE_KINDS; kind++)
             if (sherd_tally_total(&a->tallies[kind]) != 0)
                 json_array_append_new(operations, tally_json(ns->name, kind, &a->tallies[kind]));
+        append_reads(reads, ns->name, a->reads);
         append_hot_keys(hot_keys, ns->name, &a->hot_keys, s->clock->now_ms);
     }
     json_object_set_new(out, "latency_bounds_us", bounds);
     json_object_set_new(out, "operations", operations);
+    json_object_set_new(out, "reads", reads);
     json_object_set_new(out, "hot_keys", hot_keys);
 }
 

@@ -148,6 +148,19 @@ static int get_large(const struct cli *cli, struct cli_session *s, struct sherd_
     return cli->options.json ? cli_print_json(json_of(s, op, op->size)) : CLI_OK;
 }
 
+static void show_source(const struct sherd_op *op)
+{
+    static const char *const texts[SHERD_READ_SOURCES] = {
+        [SHERD_READ_LOCAL_HIT] = "local hit: the near cache had the value",
+        [SHERD_READ_REMOTE_HIT] = "remote hit: the cluster had the value",
+        [SHERD_READ_MISS] = "miss: the cluster gave no value",
+        [SHERD_READ_SKIP] = "skip: the value is too large for a near cache",
+    };
+
+    fprintf(stderr, "%s\n",
+            op->fetched ? "miss: the origin was asked" : texts[op->source % SHERD_READ_SOURCES]);
+}
+
 static int run_get(struct cli *cli)
 {
     struct sherd_op op = {.kind = SHERD_OP_GET};
@@ -160,6 +173,7 @@ static int run_get(struct cli *cli)
     if (code == 0) code = cli_session_open(cli, CLI_TIMEOUT_MS, &session);
     if (code != 0) return code;
     code = cli_session_run(cli, &session, &op);
+    if (code == 0 && cli->options.verbose) show_source(&op);
     if (code == 0 && op.large != 0)
         code = get_large(cli, &session, &op, range);
     else if (code == 0)
@@ -428,7 +442,7 @@ const struct cli_command cli_get = {
             "  sherd get greeting\n"
             "  sherd get photo --out photo.jpg\n"
             "  sherd get film --range 1000000-1999999 | player -\n",
-    .options = CLI_TAKES(OUT) | CLI_TAKES(RANGE),
+    .options = CLI_TAKES(OUT) | CLI_TAKES(RANGE) | CLI_TAKES(VERBOSE),
     .only_reads = true,
     .words_min = 1,
     .words_max = 1,

@@ -15,6 +15,7 @@ void sherd_op_clear_results(struct sherd_op *op)
     op->result = (struct sherd_value){0};
     op->size = op->large = op->uploader = 0;
     op->number = 0;
+    op->source = SHERD_READ_REMOTE_HIT;
     op->absence = (struct sherd_absence){0};
     op->shards_held = op->shards_total = op->k = op->slot_count = 0;
     op->partition = 0;
@@ -22,21 +23,38 @@ void sherd_op_clear_results(struct sherd_op *op)
 }
 
 /* `done` may submit the operation again, or free it: nothing touches it after this. */
-static void tell(struct sherd_results *results, struct sherd_op *op, enum sherd_outcome outcome,
-                 uint64_t counted_from_us)
+static void call_back(struct sherd_results *results, struct sherd_op *op, uint64_t counted_from_us)
 {
     if (counted_from_us != 0) {
         /* A get that finds a value in chunks is a hit and no failure: a download follows it. */
-        enum sherd_outcome counted = op->large != 0 ? SHERD_OK : outcome;
+        enum sherd_outcome counted = op->large != 0 ? SHERD_OK : op->outcome;
 
         sherd_reporter_count(results->reporter, op->ns, (enum sherd_usage_kind)op->kind, counted,
                              counted_from_us);
+        if (op->kind == SHERD_OP_GET)
+            sherd_reporter_count_read(results->reporter, op->ns, op->source);
         sherd_reporter_note_key(results->reporter, op->ns, op->key);
     }
-    op->outcome = outcome;
     op->internal = NULL;
     results->finished++;
     if (op->done) op->done(op);
+}
+
+static void tell(struct sherd_results *results, struct sherd_op *op, enum sherd_outcome outcome,
+                 uint64_t counted_from_us)
+{
+    op->outcome = outcome;
+    if (op->kind == SHERD_OP_GET)
+        op->source = (uint8_t)(op->fetched ? SHERD_READ_MISS : sherd_read_source_of(outcome));
+    if (results->observe) results->observe(results->observer, op, counted_from_us);
+    call_back(results, op, counted_from_us);
+}
+
+void sherd_results_end_local_hit(struct sherd_results *results, struct sherd_op *op)
+{
+    op->outcome = SHERD_OK;
+    op->source = SHERD_READ_LOCAL_HIT;
+    call_back(results, op, UINT64_MAX); /* it counts as having taken no time */
 }
 
 void sherd_results_end(struct sherd_results *results, struct sherd_op *op,
