@@ -109,8 +109,12 @@ static void end_with(struct sherd_download *d, enum sherd_outcome outcome)
 
 static void ask_entry(struct sherd_download *d, enum sherd_op_kind kind, enum stage stage)
 {
-    d->entry = (struct sherd_op){
-        .kind = kind, .ns = d->ns, .key = d->name.owner, .done = wake, .context = d};
+    d->entry = (struct sherd_op){.kind = kind,
+                                 .ns = d->ns,
+                                 .key = d->name.owner,
+                                 .skip_origin = true,
+                                 .done = wake,
+                                 .context = d};
     if (kind == SHERD_OP_REMOVE) {
         d->entry.expect = d->version;
         d->entry.use_expect = true;
@@ -146,8 +150,16 @@ static bool fetch(struct sherd_download *d)
     return true;
 }
 
+static bool has_origin(const struct sherd_download *d)
+{
+    struct sherd_ns_rules rules;
+
+    return sherd_ns_rules(d->client, d->ns, &rules) && rules.has_origin;
+}
+
 /* Chunks go only when their value has; those of a cache also by themselves. Then the value is a
- * miss, and its entry is removed, so that the other chunks follow. */
+ * miss, and its entry is removed, so that the other chunks follow. With an origin the value is
+ * fetched again instead, and the caller begins anew, as after any change. */
 static bool explain_loss(struct sherd_download *d)
 {
     const struct sherd_op *look = &d->entry;
@@ -157,19 +169,23 @@ static bool explain_loss(struct sherd_download *d)
     is_cached = sherd_chunks_are_cached(d->client, d->ns);
     is_same = look->large == d->name.stamp && look->uploader == d->name.client;
     if (look->outcome == SHERD_OK && is_same && is_cached)
-        ask_entry(d, SHERD_OP_REMOVE, REMOVING);
+        ask_entry(d, has_origin(d) ? SHERD_OP_REFRESH : SHERD_OP_REMOVE, REMOVING);
     else if (look->outcome == SHERD_OK)
         end_with(d, is_same ? SHERD_LOST : SHERD_CONFLICT);
     else /* in a cache the entry may have been evicted, too */
-        end_with(d,
-                 look->outcome == SHERD_NOT_FOUND && !is_cached ? SHERD_CONFLICT : look->outcome);
+        end_with(d, look->outcome == SHERD_NOT_FOUND && (!is_cached || has_origin(d))
+                        ? SHERD_CONFLICT
+                        : look->outcome);
     return true;
 }
 
 static bool await_removal(struct sherd_download *d)
 {
     if (d->entry.internal) return false;
-    end_with(d, SHERD_NOT_FOUND);
+    if (d->entry.kind == SHERD_OP_REFRESH)
+        end_with(d, d->entry.outcome == SHERD_OK ? SHERD_CONFLICT : d->entry.outcome);
+    else
+        end_with(d, SHERD_NOT_FOUND);
     return true;
 }
 

@@ -20,4 +20,7 @@ typedef void sherd_resolve_handler(void *context, uint64_t tag, enum sherd_outco
 /* Zeroes what an operation gives back, but its outcome; frees nothing. */
 void sherd_op_clear_results(struct sherd_op *op);
 
+/* Makes this the result of an INCREMENT, as a number and as text. */
+void sherd_op_fill_number(struct sherd_op *op, int64_t number);
+
 #endif

@@ -85,6 +85,8 @@ static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sh
         run->rules = *ns;
         run->rules.ttl_ms = sherd_map_default_ttl_ms(a->current->map, ns);
     }
+    run->awaits_fetch = run->rules.origin[0] != '\0' && a->needs_origin && !user->skip_origin &&
+                        plan.goal == SHERD_GOAL_UPDATE && !plan.is_task;
     if (ns) run->rules.compress = ns->compress;
     op->key.data = run->key;
     op->key.size = sherd_key_in_space(ns_id, sherd_ns_is_reserved(user->ns), user->key, run->key);
@@ -186,12 +188,20 @@ static enum sherd_outcome refuse(const struct sherd_admission *a, const struct s
     return SHERD_OK;
 }
 
+static bool is_diverted(const struct sherd_admission *a, const struct sherd_op *op,
+                        const struct sherd_namespace *ns)
+{
+    if (ns->strategy == SHERD_STRATEGY_RAFT) return true;
+    return (ns->origin[0] != '\0' || op->kind == SHERD_OP_REFRESH) && a->needs_origin &&
+           a->needs_origin(op, ns) && refuse(a, op, ns) == SHERD_OK;
+}
+
 /* Starts the next operation, or ends it, and adds its weight to *bytes. False: it has to wait. */
 static bool start_next(struct sherd_admission *a, struct sherd_op *user, uint64_t *bytes)
 {
     const struct sherd_namespace *ns = namespace_of(a, user);
 
-    if (ns && ns->strategy == SHERD_STRATEGY_RAFT) {
+    if (ns && is_diverted(a, user, ns)) {
         dequeue(a, user, before_next(a));
         a->divert(a->divert_context, user, ns);
         return true;

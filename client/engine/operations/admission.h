@@ -24,8 +24,10 @@ struct sherd_admission {
     struct sherd_stepper *stepper;
     struct sherd_results *results;
     bool is_server;
-    /* Takes over an operation on a key of a Raft namespace, which needs no run. */
+    /* Takes over an operation that needs no run: any in a Raft namespace, and those for which
+     * `needs_origin` is true. That is NULL in a server, which sees only what is cached. */
     void (*divert)(void *context, struct sherd_op *op, const struct sherd_namespace *ns);
+    bool (*needs_origin)(const struct sherd_op *op, const struct sherd_namespace *ns);
     void *divert_context;
 
     bool lacks_run;           /* this turn found no memory for another; the next one tries again */

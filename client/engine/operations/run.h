@@ -40,6 +40,7 @@ struct sherd_run {
     struct sherd_op *user;     /* NULL: answered already, or it runs only for its riders */
     uint32_t index, generation;
     bool active, is_write;
+    bool awaits_fetch; /* a write that must not take a key that is not cached for absent */
     struct sherd_timer timer;
     struct sherd_pending pending;
     struct sherd_map_ref *bound; /* holds op.map */

@@ -8,13 +8,12 @@
 enum { EXPIRE_US = 20000 };
 
 struct sherd_raft_entry {
-    struct sherd_raft_task task; /* first */
     struct sherd_raft_queue *queue;
     struct sherd_op *op;
     struct sherd_raft_entries *list;   /* one of the queue's four */
     struct sherd_raft_entries *bucket; /* NULL for a read */
     TAILQ_ENTRY(sherd_raft_entry) link, bucket_link;
-    uint8_t key[];
+    struct sherd_task task; /* last: the rest of the task follows, and then its key */
 };
 
 static void move_to(struct sherd_raft_entry *e, struct sherd_raft_entries *list)
@@ -30,7 +29,8 @@ static void move_to(struct sherd_raft_entry *e, struct sherd_raft_entries *list)
 
 static bool have_same_key(const struct sherd_raft_entry *a, const struct sherd_raft_entry *b)
 {
-    return a->task.key.size == b->task.key.size && memcmp(a->key, b->key, a->task.key.size) == 0;
+    return a->task.key.size == b->task.key.size &&
+           memcmp(a->task.key.data, b->task.key.data, a->task.key.size) == 0;
 }
 
 static bool follows_a_write(struct sherd_raft_entry *e)
@@ -56,7 +56,7 @@ static void discard(struct sherd_raft_entry *e)
     if (e->bucket && !follows_a_write(e)) release_follower(e);
     if (e->bucket) TAILQ_REMOVE(e->bucket, e, bucket_link);
     move_to(e, NULL);
-    sherd_raft_task_fini(&e->task);
+    e->queue->kind->fini(&e->task);
     free(e);
 }
 
@@ -66,6 +66,14 @@ static void end(struct sherd_raft_entry *e, enum sherd_outcome outcome)
     struct sherd_op_yield yield = e->task.yield;
     struct sherd_op *op = e->op;
 
+    if (e->task.results) {
+        struct sherd_op made = *e->task.results;
+
+        e->task.results->result = (struct sherd_value){0};
+        discard(e);
+        sherd_results_adopt(results, op, &made, outcome);
+        return;
+    }
     if (outcome == SHERD_OK) e->task.yield.value = (struct sherd_value){0};
     discard(e);
     if (outcome == SHERD_OK)
@@ -87,19 +95,19 @@ static void start_ready(struct sherd_raft_queue *q)
 {
     if (q->is_starting) return;
     q->is_starting = true;
-    while (!TAILQ_EMPTY(&q->ready) && q->running_count < SHERD_RAFT_RUNNING_MAX) {
+    while (!TAILQ_EMPTY(&q->ready) && q->running_count < q->kind->running_max) {
         struct sherd_raft_entry *e = TAILQ_FIRST(&q->ready);
 
         move_to(e, &q->running);
-        sherd_raft_task_start(&e->task);
+        q->kind->start(&e->task);
     }
     q->is_starting = false;
     watch_deadlines(q);
 }
 
-static void on_task_done(struct sherd_raft_task *task, enum sherd_outcome outcome)
+static void on_task_done(struct sherd_task *task, enum sherd_outcome outcome)
 {
-    struct sherd_raft_entry *e = (struct sherd_raft_entry *)task;
+    struct sherd_raft_entry *e = (void *)((char *)task - offsetof(struct sherd_raft_entry, task));
     struct sherd_raft_queue *q = e->queue;
 
     end(e, outcome);
@@ -134,7 +142,10 @@ void sherd_raft_queue_init(struct sherd_raft_queue *q, struct sherd_relay *relay
                            struct sherd_results *results)
 {
     *q = (struct sherd_raft_queue){
-        .relay = relay, .results = results, .expiry = {.ring = on_expiry, .context = q}
+        .relay = relay,
+        .results = results,
+        .kind = &sherd_raft_task_kind,
+        .expiry = {.ring = on_expiry, .context = q}
     };
     TAILQ_INIT(&q->blocked);
     TAILQ_INIT(&q->ready);
@@ -152,16 +163,10 @@ void sherd_raft_queue_fini(struct sherd_raft_queue *q)
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
         TAILQ_FOREACH_SAFE(e, lists[i], link, next)
         {
-            sherd_raft_task_fini(&e->task);
+            q->kind->fini(&e->task);
             free(e);
         }
     }
-}
-
-static bool is_supported(const struct sherd_op *op)
-{
-    return sherd_op_kind_is_public(op->kind) && op->kind != SHERD_OP_EXPLAIN &&
-           !sherd_ns_key_is_own(op->ns, op->key);
 }
 
 static struct sherd_raft_entry *new_entry(struct sherd_raft_queue *q, struct sherd_op *op,
@@ -169,15 +174,17 @@ static struct sherd_raft_entry *new_entry(struct sherd_raft_queue *q, struct she
 {
     uint8_t key[SHERD_KEY_BYTES_MAX];
     size_t key_size = sherd_key_in(ns->id, op->key, key);
-    struct sherd_raft_entry *e = calloc(1, sizeof(*e) + key_size);
+    size_t key_offset = offsetof(struct sherd_raft_entry, task) + q->kind->size;
+    struct sherd_raft_entry *e = calloc(1, key_offset + key_size);
 
     if (!e) return NULL;
     e->queue = q;
     e->op = op;
-    e->task = (struct sherd_raft_task){
+    e->task = (struct sherd_task){
+        .context = q->context,
         .relay = q->relay,
         .op = op,
-        .key = {memcpy(e->key, key, key_size), key_size},
+        .key = {memcpy((char *)e + key_offset, key, key_size), key_size},
         .deadline_us = sherd_waiting_deadline_us(op),
         .ttl_ms = sherd_map_default_ttl_ms(q->relay->current->map, ns),
         .value_bytes_max = sherd_maps_value_max(ns),
@@ -189,10 +196,11 @@ static struct sherd_raft_entry *new_entry(struct sherd_raft_queue *q, struct she
 void sherd_raft_queue_add(struct sherd_raft_queue *q, struct sherd_op *op,
                           const struct sherd_namespace *ns)
 {
-    struct sherd_raft_entry *e = is_supported(op) ? new_entry(q, op, ns) : NULL;
+    bool is_supported = !q->kind->supports || q->kind->supports(op);
+    struct sherd_raft_entry *e = is_supported ? new_entry(q, op, ns) : NULL;
 
     if (!e) {
-        sherd_results_end(q->results, op, is_supported(op) ? SHERD_NO_MEMORY : SHERD_UNSUPPORTED);
+        sherd_results_end(q->results, op, is_supported ? SHERD_NO_MEMORY : SHERD_UNSUPPORTED);
         return;
     }
     op->internal = e;

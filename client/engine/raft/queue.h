@@ -1,20 +1,22 @@
-/* queue.h - holds the operations on keys of Raft namespaces, from admission to their results.
+/* queue.h - holds operations that are relayed to a node, from admission to their results.
  *
  * The writes of one key run one at a time, in order. Only a limited number of operations run at
- * once, and the others wait here rather than in the engine's queue, so an etcd that does not answer
- * holds up no other namespace. */
+ * once, and the others wait here rather than in the engine's queue, so an etcd or an origin that
+ * does not answer holds up no other namespace. */
 #ifndef SHERD_CLIENT_ENGINE_RAFT_QUEUE_H
 #define SHERD_CLIENT_ENGINE_RAFT_QUEUE_H
 
 #include "client/engine/raft/task.h"
 
-enum { SHERD_RAFT_RUNNING_MAX = 128, SHERD_RAFT_BUCKETS = 64 };
+enum { SHERD_RAFT_BUCKETS = 64 };
 
 TAILQ_HEAD(sherd_raft_entries, sherd_raft_entry);
 
 struct sherd_raft_queue {
     struct sherd_relay *relay;
     struct sherd_results *results;
+    const struct sherd_task_kind *kind; /* that of Raft, unless the owner sets another */
+    void *context;                      /* of the tasks */
 
     struct sherd_raft_entries blocked; /* behind a write of their key */
     struct sherd_raft_entries ready, running;

@@ -2,7 +2,10 @@
  *
  * Any node will do, so a client stays with one until that fails it. A read is then sent to the next
  * node, and so is a write that was certainly not executed. Any other write ends as UNCERTAIN: it is
- * never sent twice. */
+ * never sent twice.
+ *
+ * An ORIGIN request (coord/wire/origin.h) goes the same way, but to the voters of its key in their
+ * order, so that the requests of all clients for one key meet at one node. */
 #ifndef SHERD_CLIENT_ENGINE_RAFT_RELAY_H
 #define SHERD_CLIENT_ENGINE_RAFT_RELAY_H
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/value/compute.h"
+#include "client/value/key_space.h"
 #include "client/value/value.h"
 
 _Static_assert(SHERD_RAFT_VALUE_MAX == SHERD_RAFT_VALUE_BYTES_MAX,
@@ -11,7 +12,7 @@ _Static_assert(SHERD_RAFT_VALUE_MAX == SHERD_RAFT_VALUE_BYTES_MAX,
 
 typedef void result_handler(void *context, const struct sherd_raft_result *result);
 
-static void ask(struct sherd_raft_task *t, struct sherd_raft_request request, result_handler *done)
+static void ask(struct sherd_task *t, struct sherd_raft_request request, result_handler *done)
 {
     t->exchange = (struct sherd_exchange){
         .key = t->key,
@@ -29,7 +30,7 @@ static struct sherd_version version_of(uint64_t revision)
 }
 
 /* Copies the bytes, attributes and all else of a value that was read. */
-static enum sherd_outcome keep_found(struct sherd_raft_task *t, const struct sherd_raft_result *r)
+static enum sherd_outcome keep_found(struct sherd_task *t, const struct sherd_raft_result *r)
 {
     struct sherd_value found = {.version = version_of(r->revision), .expires_ms = r->expires_ms};
     bool is_look = t->op->kind == SHERD_OP_LOOK;
@@ -43,7 +44,7 @@ static enum sherd_outcome keep_found(struct sherd_raft_task *t, const struct she
 
 static void on_read(void *context, const struct sherd_raft_result *r)
 {
-    struct sherd_raft_task *t = context;
+    struct sherd_task *t = context;
 
     t->done(t, r->outcome == SHERD_OK ? keep_found(t, r) : r->outcome);
 }
@@ -51,16 +52,16 @@ static void on_read(void *context, const struct sherd_raft_result *r)
 /* ---- writing ---- */
 
 static void on_current(void *context, const struct sherd_raft_result *r);
-static void write_over(struct sherd_raft_task *t, const struct sherd_raft_result *found);
+static void write_over(struct sherd_task *t, const struct sherd_raft_result *found);
 
-static void read_current(struct sherd_raft_task *t)
+static void read_current(struct sherd_task *t)
 {
     ask(t, (struct sherd_raft_request){.operation = SHERD_RAFT_GET}, on_current);
 }
 
 static void on_written(void *context, const struct sherd_raft_result *r)
 {
-    struct sherd_raft_task *t = context;
+    struct sherd_task *t = context;
     uint8_t condition = t->exchange.request.condition;
     bool is_unmet = r->outcome == SHERD_CONFLICT || r->outcome == SHERD_NOT_FOUND;
 
@@ -94,7 +95,7 @@ static uint8_t *append(uint8_t *to, struct sherd_bytes bytes)
 }
 
 /* The parts of a new value may point into an answer, which a second attempt would outlive. */
-static enum sherd_outcome fill_put(struct sherd_raft_task *t, const struct sherd_new_value *value,
+static enum sherd_outcome fill_put(struct sherd_task *t, const struct sherd_new_value *value,
                                    struct sherd_raft_request *put)
 {
     size_t size = sherd_new_value_size(value);
@@ -113,7 +114,7 @@ static enum sherd_outcome fill_put(struct sherd_raft_task *t, const struct sherd
 }
 
 /* Writes what the operation makes of `current`, on the condition that `request` has. */
-static void write_if(struct sherd_raft_task *t, struct sherd_current current,
+static void write_if(struct sherd_task *t, struct sherd_current current,
                      struct sherd_raft_request request)
 {
     struct sherd_new_value value;
@@ -134,13 +135,13 @@ static void write_if(struct sherd_raft_task *t, struct sherd_current current,
         ask(t, request, on_written);
 }
 
-static void write_if_absent(struct sherd_raft_task *t)
+static void write_if_absent(struct sherd_task *t)
 {
     write_if(t, (struct sherd_current){0},
              (struct sherd_raft_request){.condition = SHERD_RAFT_IF_ABSENT});
 }
 
-static void write_over(struct sherd_raft_task *t, const struct sherd_raft_result *found)
+static void write_over(struct sherd_task *t, const struct sherd_raft_result *found)
 {
     const struct sherd_current current = {
         .exists = true,
@@ -160,7 +161,7 @@ static void write_over(struct sherd_raft_task *t, const struct sherd_raft_result
 
 static void on_current(void *context, const struct sherd_raft_result *r)
 {
-    struct sherd_raft_task *t = context;
+    struct sherd_task *t = context;
 
     if (r->outcome == SHERD_OK)
         write_over(t, r);
@@ -172,7 +173,7 @@ static void on_current(void *context, const struct sherd_raft_result *r)
 
 /* A version that is no revision becomes one that etcd never reaches, so the node still says whether
  * there is a value. */
-static void write_if_expected(struct sherd_raft_task *t)
+static void write_if_expected(struct sherd_task *t)
 {
     uint64_t revision = sherd_raft_revision(sherd_ballot_of(t->op->expect));
 
@@ -182,7 +183,7 @@ static void write_if_expected(struct sherd_raft_task *t)
 }
 
 /* The state that the operation asks for is assumed, and the node checks it. */
-static void write_unread(struct sherd_raft_task *t)
+static void write_unread(struct sherd_task *t)
 {
     enum sherd_op_kind kind = t->op->kind;
     bool expects_none = sherd_ballot_is_zero(sherd_ballot_of(t->op->expect));
@@ -198,7 +199,7 @@ static void write_unread(struct sherd_raft_task *t)
         write_if(t, (struct sherd_current){0}, (struct sherd_raft_request){0});
 }
 
-void sherd_raft_task_start(struct sherd_raft_task *t)
+static void start(struct sherd_task *t)
 {
     enum sherd_op_kind kind = t->op->kind;
 
@@ -212,9 +213,21 @@ void sherd_raft_task_start(struct sherd_raft_task *t)
         write_unread(t);
 }
 
-void sherd_raft_task_fini(struct sherd_raft_task *t)
+static void fini(struct sherd_task *t)
 {
     sherd_relay_cancel(&t->exchange);
     sherd_value_fini(&t->yield.value);
     free(t->made);
 }
+
+static bool supports(const struct sherd_op *op)
+{
+    return sherd_op_kind_is_public(op->kind) && op->kind != SHERD_OP_EXPLAIN &&
+           !sherd_ns_key_is_own(op->ns, op->key);
+}
+
+const struct sherd_task_kind sherd_raft_task_kind = {.size = sizeof(struct sherd_task),
+                                                     .running_max = 128,
+                                                     .supports = supports,
+                                                     .start = start,
+                                                     .fini = fini};

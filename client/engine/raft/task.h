@@ -10,25 +10,33 @@
 #include "client/engine/operations/results.h"
 #include "client/engine/raft/relay.h"
 
-/* The owner sets the first group of members and zeroes the rest. */
-struct sherd_raft_task {
+/* One operation that is relayed to a node, of this or another kind. The owner sets the first group
+ * of members and zeroes the rest. */
+struct sherd_task {
     struct sherd_relay *relay;
+    void *context; /* of its kind */
     const struct sherd_op *op;
     struct sherd_bytes key; /* as the nodes know it */
     uint64_t deadline_us;
     uint64_t ttl_ms; /* the rules of its namespace */
     uint32_t value_bytes_max;
-    /* Called once, perhaps from sherd_raft_task_start(). It may free the task. */
-    void (*done)(struct sherd_raft_task *task, enum sherd_outcome outcome);
+    /* Called once, perhaps from `start`. It may free the task. */
+    void (*done)(struct sherd_task *task, enum sherd_outcome outcome);
 
     struct sherd_op_yield yield; /* after OK; the owner takes its value */
+    struct sherd_op *results;    /* if not NULL, it has the results instead, of any outcome */
     struct sherd_exchange exchange;
     uint8_t *made; /* the attributes and the bytes that are being written */
 };
 
-void sherd_raft_task_start(struct sherd_raft_task *t);
+struct sherd_task_kind {
+    size_t size; /* of a task, which begins with a struct sherd_task */
+    size_t running_max;
+    bool (*supports)(const struct sherd_op *op); /* NULL: any */
+    void (*start)(struct sherd_task *task);
+    void (*fini)(struct sherd_task *task); /* breaks off what is under way; frees what it holds */
+};
 
-/* Breaks off what is under way, and frees what the task holds. */
-void sherd_raft_task_fini(struct sherd_raft_task *t);
+extern const struct sherd_task_kind sherd_raft_task_kind;
 
 #endif

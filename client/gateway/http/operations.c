@@ -214,6 +214,9 @@ static void batch_get(struct http_request *r) { run_batch(r, "keys", HTTP_STEP_G
 
 static void batch_put(struct http_request *r)
 {
+    struct operation *o = r->state;
+
+    o->job.may_split = true;
     run_batch(r, "items", HTTP_STEP_PUT, reply_success);
 }
 

@@ -1,8 +1,9 @@
 """The OpenAPI document. This runs after the other tests, whose replies api.py has checked."""
 import json
+import os
 import pathlib
 
-from api import PATHS, Case, succeeded, validate
+from api import PATHS, Case, call, sherd, succeeded, validate
 
 OPENAPI_SCHEMA = pathlib.Path("/usr/share/openapi-specification/schemas/v3.0/schema.json")
 
@@ -10,6 +11,19 @@ OPENAPI_SCHEMA = pathlib.Path("/usr/share/openapi-specification/schemas/v3.0/sch
 class Contract(Case):
     def test_a_gateway_reports_its_health(self):
         self.assertEqual(self.ok("GET", "/health").body, b"")
+
+    def test_a_namespace_shows_its_origin_and_refreshes_a_key(self):
+        folder = pathlib.Path(os.environ["HTTP_ORIGIN"])
+        path = "/v1/namespaces/fetched"
+        sherd("ns", "create", "fetched", "--origin", f"file://{folder}")
+        rules = self.ok("GET", path + "/rules").json
+        self.assertEqual((rules["origin"], rules.pop("unwritten")), (f"file://{folder}", 0))
+        self.assertIn(rules, self.ok("GET", "/v1/namespaces").json["namespaces"])
+        for text in (b"old", b"new"):
+            (folder / "page").write_bytes(text)
+            self.ok("POST", path + "/refresh/page")
+            self.assertEqual(self.ok("GET", path + "/keys/page").body, text)
+        self.assert_error(call("POST", "/v1/namespaces/default/refresh/page"), 400, "UNSUPPORTED")
 
     def test_document_is_valid(self):
         validate(self.ok("GET", "/openapi.json").json, json.loads(OPENAPI_SCHEMA.read_text()))

@@ -3,7 +3,10 @@
 . tests/cluster/harness/lib.sh
 . tests/cluster/gateway/gateway.sh
 
-cluster_up --secure --nodes 3 --code 2+1
+mkdir "$work/origin"
+echo text >"$work/origin/page"
+cluster_up --secure --nodes 3 --code 2+1 --origin-dirs "$work/origin"
+expect 0 sherd ns create fetched --origin "file://$work/origin"
 expect 0 sherd ns create other
 add() { expect 0 sherd user add "$@" --out "$work/$1.key"; }
 add reader --role reader
