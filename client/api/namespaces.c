@@ -1,6 +1,7 @@
 /* namespaces.c - what namespaces there are, and changes of them: the keeper makes these. */
 #include <bsd/string.h>
 #include <errno.h>
+#include <sherd/origin.h>
 #include <sys/param.h>
 
 #include "client/api/client.h"
@@ -315,6 +316,28 @@ int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns, enum sher
     return rc < 0 ? rc : check_and_change(c, &wanted, ns->tier == SHERD_NS_DISK, outcome);
 }
 
+/* Sets *outcome to CONFLICT if the change would leave unwritten data without its origin. */
+static int check_unwritten(struct sherd_client *c, const struct sherd_namespace_change *wanted,
+                           enum sherd_outcome *outcome)
+{
+    uint16_t rules = wanted->rules & (SHERD_RULE_ORIGIN | SHERD_RULE_WRITE_MODE);
+    const struct sherd_map *map = NULL;
+    int rc = rules != 0 ? sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map) : 0;
+    const struct sherd_namespace *old =
+        map ? sherd_namespaces_named(&map->namespaces, wanted->ns.name) : NULL;
+    uint64_t count = 0;
+
+    *outcome = rules != 0 && !map ? sherd_engine_map_outcome(sherd_client_engine(c)) : SHERD_OK;
+    if (!old || old->write_mode != SHERD_WRITE_BEHIND) return rc;
+
+    struct sherd_namespace changed = *old;
+
+    if (!sherd_namespace_take_rules(&changed, &wanted->ns, rules)) return 0;
+    rc = sherd_count_unwritten(c, changed.id + 1U, &count, outcome);
+    if (count != 0) *outcome = SHERD_CONFLICT;
+    return rc;
+}
+
 int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rules,
                  enum sherd_outcome *outcome)
 {
@@ -323,7 +346,8 @@ int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rul
 
     if (rules == 0 || rules > SHERD_RULES_ALL) return -EINVAL;
     if ((rules & SHERD_NS_ORDER) && ns->order == SHERD_NS_DEFAULT_ORDER) return -EINVAL;
-    return rc < 0 ? rc : check_and_change(c, &wanted, false, outcome);
+    if (rc == 0) rc = check_unwritten(c, &wanted, outcome);
+    return rc < 0 || *outcome != SHERD_OK ? rc : check_and_change(c, &wanted, false, outcome);
 }
 
 int sherd_ns_drop(struct sherd_client *c, const char *name, enum sherd_outcome *outcome)

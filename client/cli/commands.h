@@ -18,6 +18,8 @@ extern const struct cli_command cli_get, cli_mget, cli_exists, cli_ttl, cli_expl
 extern const struct cli_command cli_take, cli_attrs;
 /* where.c */
 extern const struct cli_command cli_where, cli_alloc;
+/* refresh.c */
+extern const struct cli_command cli_refresh;
 /* txn.c */
 extern const struct cli_command cli_txn;
 /* undecided.c */

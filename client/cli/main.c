@@ -55,6 +55,7 @@ static const struct cli_command *const commands[] = {
     &cli_prepend,
     &cli_take,
     &cli_touch,
+    &cli_refresh,
     &cli_expire,
     &cli_attrs,
     &cli_exists,

@@ -12,6 +12,7 @@
 #include "client/engine/inspect.h"
 #include "client/engine/near/near.h"
 #include "client/engine/operations/deadlines.h"
+#include "client/engine/origin/origin_task.h"
 #include "client/engine/raft/queue.h"
 #include "client/engine/refused.h"
 #include "client/engine/resolve.h"
@@ -31,7 +32,7 @@ enum {
 _Static_assert((int)SHERD_TIMER_RUN != (int)SHERD_TIMER_CALL, "runs and calls share the timers");
 
 /* A module calls only those that are listed before it. The ways back are through the handlers of
- * the peers, which lead to `routing`, and from `admission` to `raft`. */
+ * the peers, which lead to `routing`, and from `admission` and `results` to the two queues. */
 struct sherd_engine {
     struct sherd_engine_stats stats;
     struct sherd_timers timers;
@@ -63,7 +64,7 @@ struct sherd_engine {
     struct sherd_readiness readiness;
 
     struct sherd_relay relay;
-    struct sherd_raft_queue raft;
+    struct sherd_raft_queue raft, origin;
 
     struct sherd_near *near; /* NULL: there is no near cache */
 
@@ -208,12 +209,23 @@ static void init_alarms(struct sherd_engine *e)
     };
 }
 
-static void divert(void *queue, struct sherd_op *op, const struct sherd_namespace *ns)
+static void divert(void *engine, struct sherd_op *op, const struct sherd_namespace *ns)
 {
-    sherd_raft_queue_add(queue, op, ns);
+    struct sherd_engine *e = engine;
+
+    sherd_raft_queue_add(ns->strategy == SHERD_STRATEGY_RAFT ? &e->raft : &e->origin, op, ns);
 }
 
-static void init_raft(struct sherd_engine *e)
+static bool take_miss(void *engine, struct sherd_op *op, const struct sherd_namespace *ns)
+{
+    struct sherd_engine *e = engine;
+
+    if (e->admission.is_server || sherd_origin_is_attempt(op)) return false;
+    sherd_raft_queue_add(&e->origin, op, ns);
+    return true;
+}
+
+static void init_relay(struct sherd_engine *e)
 {
     e->relay = (struct sherd_relay){
         .peers = &e->peers,
@@ -225,7 +237,13 @@ static void init_raft(struct sherd_engine *e)
     };
     sherd_raft_queue_init(&e->raft, &e->relay, &e->results);
     e->admission.divert = divert;
-    e->admission.divert_context = &e->raft;
+    e->admission.divert_context = e;
+    sherd_raft_queue_init(&e->origin, &e->relay, &e->results);
+    e->origin.kind = &sherd_origin_task_kind;
+    e->origin.context = &e->admission;
+    e->admission.needs_origin = e->admission.is_server ? NULL : sherd_origin_takes;
+    e->results.take_miss = take_miss;
+    e->results.miss_context = e;
 }
 
 static int init_peers(struct sherd_engine *e, const struct sherd_engine_config *config)
@@ -275,7 +293,7 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     init_operations(e, config);
     init_routing(e);
     init_alarms(e);
-    init_raft(e);
+    init_relay(e);
     rc = init_peers(e, config);
     if (rc == 0) rc = open_engine(e, config);
     if (rc < 0) {
@@ -319,6 +337,7 @@ void sherd_engine_close(struct sherd_engine *e)
     sherd_reporter_fini(&e->reporter);
     sherd_alarms_fini(&e->alarms);
     sherd_raft_queue_fini(&e->raft);
+    sherd_raft_queue_fini(&e->origin);
     sherd_peers_fini(&e->peers);
     sherd_pool_fini(&e->pool);
     sherd_calls_fini(&e->calls);
@@ -586,6 +605,7 @@ void sherd_engine_forget(struct sherd_engine *e, struct sherd_op *op)
 {
     if (e->near) sherd_near_forget(e->near, op);
     sherd_raft_queue_forget(&e->raft, op);
+    sherd_raft_queue_forget(&e->origin, op);
     sherd_admission_forget(&e->admission, op);
 }
 

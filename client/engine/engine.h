@@ -11,7 +11,7 @@
  *
  * engine.c owns the modules and runs the turn. cluster/ holds what is known of the cluster, and
  * operations/ takes an operation from its submission to its result. raft/ does so for the keys of
- * Raft namespaces. routing.h hands out answers. */
+ * Raft namespaces, and origin/ for what needs an origin. routing.h hands out answers. */
 #ifndef SHERD_CLIENT_ENGINE_ENGINE_H
 #define SHERD_CLIENT_ENGINE_ENGINE_H
 

@@ -6,6 +6,7 @@
 #include <sherd/context.h>
 #include <sherd/keeper.h>
 #include <sherd/nodes.h>
+#include <sherd/origin.h>
 #include <sherd/rebalance.h>
 #include <sherd/users.h>
 #include <stdio.h>
@@ -553,6 +554,23 @@ int sherd_config_get(struct sherd_client *c, uint16_t node, const char *name, ui
 static int change_ns(struct sherd_client *c, const char *name, enum sherd_outcome *outcome)
 {
     SHERD_ASSERT(c != NULL && strlen(name) < SHERD_NS_NAME_SIZE);
+    *outcome = cli_world_outcome();
+    return 0;
+}
+
+int sherd_refresh(struct sherd_client *c, uint32_t ns, struct sherd_bytes key,
+                  enum sherd_outcome *outcome)
+{
+    SHERD_ASSERT(c != NULL && ns == 0 && key.size != 0);
+    *outcome = cli_world_outcome();
+    return 0;
+}
+
+int sherd_count_unwritten(struct sherd_client *c, uint32_t ns, uint64_t *count,
+                          enum sherd_outcome *outcome)
+{
+    SHERD_ASSERT(c != NULL && ns != 0);
+    *count = cli_world_byte();
     *outcome = cli_world_outcome();
     return 0;
 }

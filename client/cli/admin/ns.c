@@ -2,9 +2,11 @@
 #include <bsd/string.h>
 #include <ctype.h>
 #include <sherd/config.h>
+#include <sherd/origin.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/base/ns_json.h"
 #include "client/base/origin_url.h"
 #include "client/cli/commands.h"
 #include "client/cli/confirm.h"
@@ -12,16 +14,6 @@
 
 enum { MS = 1000 };
 
-static const char *const kinds[] = {[SHERD_NS_STORE] = "store", [SHERD_NS_CACHE] = "cache"};
-static const char *const policies[] = {[SHERD_NS_S3FIFO] = "s3fifo",
-                                       [SHERD_NS_LRU] = "lru",
-                                       [SHERD_NS_SIEVE] = "sieve",
-                                       [SHERD_NS_LFU] = "lfu",
-                                       [SHERD_NS_FIFO] = "fifo"};
-static const char *const write_modes[] = {"none", "through", "behind"};
-static const char *const compressions[] = {"none", "lz4"};
-static const char *const tiers[] = {"disk", "memory"}; /* from SHERD_NS_DISK on */
-static const char *const engines[] = {[SHERD_NS_EC] = "ec", [SHERD_NS_RAFT] = "raft"};
 static const char *const switches[] = {"off", "on"};
 
 /* ---- what is there ---- */
@@ -62,24 +54,6 @@ static int find(const struct cli *cli, struct cli_session *s, struct sherd_ns *o
 
 /* ---- shown ---- */
 
-static uint64_t value_max_of(const struct sherd_ns *ns)
-{
-    return ns->value_max != 0 ? ns->value_max : SHERD_LARGE_MAX;
-}
-
-static json_t *json_of(const struct sherd_ns *ns)
-{
-    return json_pack(
-        "{s:s, s:s, s:s, s:s, s:b, s:i, s:i, s:s, s:I, s:I, s:s, s:i, s:I, s:b, s:i, s:s?, s:s}",
-        "name", ns->name, "engine", engines[ns->engine], "kind", kinds[ns->kind], "evict",
-        policies[ns->evict], "shed_parity", (int)ns->shed_parity, "k", (int)ns->k, "m", (int)ns->m,
-        "compress", compressions[ns->compress], "max_value", (json_int_t)value_max_of(ns),
-        "default_ttl_s", (json_int_t)(ns->ttl_ms / MS), "tier", tiers[ns->tier - SHERD_NS_DISK],
-        "min_shards", (int)ns->shards_needed, "quota_bytes", (json_int_t)ns->quota_bytes, "ordered",
-        ns->order == SHERD_NS_BY_BYTES, "hot_percent", (int)ns->hot_percent, "origin",
-        ns->origin[0] != '\0' ? ns->origin : NULL, "write", write_modes[ns->write]);
-}
-
 /* What namespaces without an expiry of their own follow. The session must have a map. */
 static uint64_t read_default_ttl_ms(struct cli_session *s)
 {
@@ -101,16 +75,17 @@ static void print_row(const struct sherd_ns *ns, uint64_t default_ttl_ms)
     if (!is_raft) snprintf(shards, sizeof(shards), "%u", ns->shards_needed);
     if (ttl_ms != 0) snprintf(ttl, sizeof(ttl), "%llu s", (unsigned long long)(ttl_ms / MS));
     if (ns->kind == SHERD_NS_CACHE)
-        snprintf(kind, sizeof(kind), "cache, %s%s", policies[ns->evict],
+        snprintf(kind, sizeof(kind), "cache, %s%s", sherd_ns_words.policies[ns->evict],
                  ns->shed_parity ? ", sheds" : "");
     printf("%-31s  %-20s  %-5s  %9s  %-8s  %-9s  %-6s  %-10s  %-9s  %s\n", ns->name, kind,
-           is_raft ? "raft" : code, cli_show_size(size, value_max_of(ns)),
-           compressions[ns->compress], ttl, is_raft ? "etcd" : tiers[ns->tier - SHERD_NS_DISK],
-           shards, ns->quota_bytes != 0 ? cli_show_size(quota, ns->quota_bytes) : "none",
+           is_raft ? "raft" : code, cli_show_size(size, sherd_ns_value_max(ns)),
+           sherd_ns_words.compressions[ns->compress], ttl,
+           is_raft ? "etcd" : sherd_ns_words.tiers[ns->tier - SHERD_NS_DISK], shards,
+           ns->quota_bytes != 0 ? cli_show_size(quota, ns->quota_bytes) : "none",
            ns->order == SHERD_NS_BY_BYTES ? "yes" : "no");
     if (ns->hot_percent != 0) printf("  hot shards in %u%% of memory\n", ns->hot_percent);
     if (ns->origin[0] != '\0')
-        printf("  origin %s, write %s\n", ns->origin, write_modes[ns->write]);
+        printf("  origin %s, write %s\n", ns->origin, sherd_ns_words.write_modes[ns->write]);
 }
 
 static void print_head(void)
@@ -119,11 +94,29 @@ static void print_head(void)
          "expires    tier    min shards  quota      ordered");
 }
 
+/* Returns false if the count cannot be had, as by a user who is no administrator. */
+static bool count_unwritten(struct cli_session *s, const struct sherd_ns *ns, uint64_t *count)
+{
+    enum sherd_outcome outcome = SHERD_OK;
+    uint32_t number = 0;
+
+    if (ns->write != SHERD_NS_WRITE_BEHIND) return true;
+    return sherd_ns_find(s->client, ns->name, &number, &outcome) == 0 && outcome == SHERD_OK &&
+           sherd_count_unwritten(s->client, number, count, &outcome) == 0 && outcome == SHERD_OK;
+}
+
 static int show(const struct cli *cli, struct cli_session *s, const struct sherd_ns *ns)
 {
-    if (cli->options.json) return cli_print_json(json_of(ns));
+    char text[CLI_COUNT_TEXT];
+    uint64_t unwritten = 0;
+    bool is_known = count_unwritten(s, ns, &unwritten);
+
+    if (cli->options.json)
+        return cli_print_json(sherd_ns_json_with_unwritten(ns, is_known ? &unwritten : NULL));
     print_head();
     print_row(ns, read_default_ttl_ms(s));
+    if (is_known && ns->write == SHERD_NS_WRITE_BEHIND)
+        printf("  %s not yet written to the origin\n", cli_show_count(text, unwritten, "key"));
     return CLI_OK;
 }
 
@@ -141,12 +134,7 @@ static int run_list(struct cli *cli)
 
     cli_session_close(&session);
     if (code != 0) return code;
-    if (cli->options.json) {
-        json_t *list = json_array();
-        for (size_t i = 0; i < count; i++)
-            json_array_append_new(list, json_of(&all[i]));
-        return cli_print_json(json_pack("{s:o}", "namespaces", list));
-    }
+    if (cli->options.json) return cli_print_json(sherd_ns_list_json(all, count));
     print_head();
     for (size_t i = 0; i < count; i++)
         print_row(&all[i], default_ttl_ms);
@@ -198,7 +186,7 @@ static int choose_protection(const struct cli *cli, struct sherd_ns *ns)
     }
     if (!(cli->options.given & CLI_TAKES(TIER))) return 0;
 
-    int code = pick(cli, "tier", cli->options.tier, tiers, 2, &tier);
+    int code = pick(cli, "tier", cli->options.tier, sherd_ns_words.tiers, 2, &tier);
     ns->tier = (enum sherd_ns_tier)(SHERD_NS_DISK + tier);
     return code;
 }
@@ -266,10 +254,12 @@ static int choose_origin(const struct cli *cli, struct sherd_ns *ns)
     unsigned mode = ns->origin[0] != '\0' ? ns->write : SHERD_NS_WRITE_NONE;
 
     if (code == 0 && cli->options.write)
-        code = pick(cli, "write", cli->options.write, write_modes, LEN(write_modes), &mode);
+        code = pick(cli, "write", cli->options.write, sherd_ns_words.write_modes,
+                    LEN(sherd_ns_words.write_modes), &mode);
     if (code != 0) return code;
     if (mode != SHERD_NS_WRITE_NONE && ns->origin[0] == '\0')
-        return cli_fail(cli, CLI_USAGE, "--write %s needs an --origin", write_modes[mode]);
+        return cli_fail(cli, CLI_USAGE, "--write %s needs an --origin",
+                        sherd_ns_words.write_modes[mode]);
     if (cli->options.write && mode == SHERD_NS_WRITE_BEHIND && !is_on_disk(ns))
         return cli_fail(cli, CLI_USAGE, "--write behind needs a namespace with --tier disk");
     ns->write = (enum sherd_ns_write)mode;
@@ -316,7 +306,7 @@ static int choose_engine(const struct cli *cli, struct sherd_ns *ns)
     int code = 0;
 
     if (cli->options.given & CLI_TAKES(ENGINE))
-        code = pick(cli, "engine", cli->options.engine, engines, 2, &engine);
+        code = pick(cli, "engine", cli->options.engine, sherd_ns_words.engines, 2, &engine);
     if (code != 0) return code;
     ns->engine = (enum sherd_ns_engine)engine;
     return ns->engine == SHERD_NS_RAFT ? check_raft(cli) : 0;
@@ -338,11 +328,14 @@ static int choose(const struct cli *cli, struct sherd_ns *ns)
         ns->k = (uint8_t)k;
         ns->m = (uint8_t)m;
     }
-    if (given & CLI_TAKES(KIND)) code = pick(cli, "kind", cli->options.kind, kinds, 2, &kind);
+    if (given & CLI_TAKES(KIND))
+        code = pick(cli, "kind", cli->options.kind, sherd_ns_words.kinds, 2, &kind);
     if (code == 0 && (given & CLI_TAKES(EVICT)))
-        code = pick(cli, "evict", cli->options.evict, policies, LEN(policies), &evict);
+        code = pick(cli, "evict", cli->options.evict, sherd_ns_words.policies,
+                    LEN(sherd_ns_words.policies), &evict);
     if (code == 0 && (given & CLI_TAKES(COMPRESS)))
-        code = pick(cli, "compress", cli->options.compress, compressions, 2, &compress);
+        code =
+            pick(cli, "compress", cli->options.compress, sherd_ns_words.compressions, 2, &compress);
     if (code == 0 && (given & CLI_TAKES(EVICT)) && kind != SHERD_NS_CACHE)
         code = cli_fail(cli, CLI_USAGE, "--evict goes with --kind cache");
     if (code == 0 && (given & CLI_TAKES(SHED_PARITY)))
@@ -371,7 +364,11 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
 
     switch (outcome) {
     case SHERD_NO_NAMESPACE: return not_there(cli, ns->name);
-    case SHERD_CONFLICT: why = "there is a namespace of this name"; break;
+    case SHERD_CONFLICT:
+        why = is_new ? "there is a namespace of this name"
+                     : "some writes have not reached the origin yet, so --origin and --write must "
+                       "stay; 'sherd ns show' counts them";
+        break;
     case SHERD_NO_QUORUM:
         why = is_new
                   ? "too few nodes are up for its code, which needs k + m, or for 'default'; or "
@@ -498,7 +495,7 @@ static int confirm_drop(const struct cli *cli, const struct cli_session *s,
 
     if (!cli_confirm_is_needed(cli) || strcmp(ns->name, "default") == 0) return 0; /* it stays */
     snprintf(text, sizeof(text), "The namespace '%s' (a %s) and all keys in it will be deleted.",
-             ns->name, kinds[ns->kind]);
+             ns->name, sherd_ns_words.kinds[ns->kind]);
     return cli_confirm(cli, s, text);
 }
 

@@ -19,7 +19,7 @@ void sherd_op_clear_results(struct sherd_op *op)
     op->absence = (struct sherd_absence){0};
     op->shards_held = op->shards_total = op->k = op->slot_count = 0;
     op->partition = 0;
-    op->degraded = op->compressed = false;
+    op->degraded = op->fetched = op->compressed = false;
 }
 
 /* `done` may submit the operation again, or free it: nothing touches it after this. */
@@ -29,6 +29,7 @@ static void call_back(struct sherd_results *results, struct sherd_op *op, uint64
         /* A get that finds a value in chunks is a hit and no failure: a download follows it. */
         enum sherd_outcome counted = op->large != 0 ? SHERD_OK : op->outcome;
 
+        if (op->fetched && counted == SHERD_OK) counted = SHERD_NOT_FOUND; /* it was a miss */
         sherd_reporter_count(results->reporter, op->ns, (enum sherd_usage_kind)op->kind, counted,
                              counted_from_us);
         if (op->kind == SHERD_OP_GET)
@@ -113,7 +114,7 @@ static void fill_deletion(const struct sherd_operation *read, struct sherd_op *o
     op->absence = (struct sherd_absence){.fence = report.clock, .epoch = report.epoch};
 }
 
-static void fill_number(struct sherd_op *op, int64_t number)
+void sherd_op_fill_number(struct sherd_op *op, int64_t number)
 {
     enum { TEXT_SIZE = sizeof("-9223372036854775808") };
 
@@ -131,8 +132,18 @@ void sherd_results_succeed(struct sherd_results *results, struct sherd_op *op,
     sherd_op_clear_results(op);
     op->result = yield->value;
     op->size = yield->size;
-    if (op->kind == SHERD_OP_INCREMENT) fill_number(op, yield->number);
+    if (op->kind == SHERD_OP_INCREMENT) sherd_op_fill_number(op, yield->number);
     tell(results, op, SHERD_OK, counted_from_us);
+}
+
+void sherd_results_adopt(struct sherd_results *results, struct sherd_op *op,
+                         const struct sherd_op *from, enum sherd_outcome outcome)
+{
+    enum { FIRST = offsetof(struct sherd_op, outcome), END = offsetof(struct sherd_op, internal) };
+    uint64_t counted_from_us = sherd_waiting_counted_from_us(op);
+
+    memcpy((char *)op + FIRST, (const char *)from + FIRST, END - FIRST);
+    tell(results, op, outcome, counted_from_us);
 }
 
 /* An interim number was never stored, so no condition may match its version. Epochs begin at 1, and
@@ -143,7 +154,7 @@ static void fill_interim(const struct sherd_interim *interim, struct sherd_op *o
     op->result.version.client += interim->position;
     op->result.expires_ms = interim->expires_ms;
     op->size = interim->size;
-    fill_number(op, interim->number);
+    sherd_op_fill_number(op, interim->number);
 }
 
 static void fill_written(struct sherd_run *run, const struct sherd_interim *interim,
@@ -158,7 +169,7 @@ static void fill_written(struct sherd_run *run, const struct sherd_interim *inte
     if (interim->position != 0)
         fill_interim(interim, op);
     else if (op->kind == SHERD_OP_INCREMENT)
-        fill_number(op, run->number);
+        sherd_op_fill_number(op, run->number);
 }
 
 /* What one slot says of the version, from all answers that show it. */
@@ -234,6 +245,12 @@ static void answer_overtaken(struct sherd_results *results, struct sherd_run *le
                           outcome);
 }
 
+static bool may_be_at_origin(const struct sherd_run *run, const struct sherd_op *op)
+{
+    return run->op.outcome == SHERD_NOT_FOUND && run->rules.origin[0] != '\0' && !op->skip_origin &&
+           (op->kind == SHERD_OP_GET || op->kind == SHERD_OP_LOOK);
+}
+
 /* Answers the caller of the run, or of one of its riders. */
 static void answer(struct sherd_results *results, struct sherd_run *run,
                    const struct sherd_interim *interim, struct sherd_op *op)
@@ -242,6 +259,8 @@ static void answer(struct sherd_results *results, struct sherd_run *run,
     enum sherd_outcome outcome = run->op.outcome;
     bool ok = outcome == SHERD_OK;
 
+    if (may_be_at_origin(run, op) && results->take_miss(results->miss_context, op, &run->rules))
+        return;
     sherd_op_clear_results(op);
     switch (run->op.goal) {
     case SHERD_GOAL_GET:

@@ -195,6 +195,7 @@ static enum sherd_outcome compute(const struct sherd_stepper *s, struct sherd_ru
     enum sherd_outcome outcome;
 
     if (!run->user) return SHERD_TIMEOUT;
+    if (!current.exists && run->awaits_fetch) return SHERD_NOT_FOUND;
     outcome = sherd_compute(run->user, &current, s->peers->wall_ms, &value);
     if (outcome != SHERD_OK) return outcome;
     if (run->user->kind != SHERD_OP_TOUCH &&

@@ -12,6 +12,8 @@ extern const struct http_handler http_get_stats, http_get_nodes;    /* survey.c 
 extern const struct http_handler http_get_openapi;                  /* openapi.c */
 extern const struct http_handler http_get_where, http_get_alloc;    /* admin/where.c */
 extern const struct http_handler http_get_context;                  /* admin/context.c */
+extern const struct http_handler http_get_namespaces;               /* admin/namespaces.c */
+extern const struct http_handler http_refresh;                      /* admin/origin.c */
 /* operations.c */
 extern const struct http_handler http_batch_get, http_batch_put, http_transact;
 extern const struct http_handler http_cache_get, http_cache_set;
