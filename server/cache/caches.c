@@ -3,6 +3,7 @@
 #include <sherd/ecc.h>
 
 #include "coord/operation/chunk.h"
+#include "coord/wire/origin.h"
 
 void sherd_cache_clear(struct sherd_cache *cache, uint16_t id, enum sherd_evict_policy policy)
 {
@@ -94,7 +95,8 @@ bool sherd_caches_is_evictable(const struct sherd_caches *caches, struct sherd_b
 {
     struct sherd_chunk chunk;
 
-    return is_value(caches, e) && !sherd_chunk_parse(sherd_key_within(key), &chunk);
+    return is_value(caches, e) && !sherd_chunk_parse(sherd_key_within(key), &chunk) &&
+           !sherd_origin_is_record(key);
 }
 
 struct sherd_candidate sherd_caches_candidate(const struct sherd_caches *caches, uint16_t partition,
