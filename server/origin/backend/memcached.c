@@ -1,23 +1,23 @@
-/* memcached.c - one memcached server as an origin, over libmemcached.
+/* memcached.c - one memcached server as an origin, by get, set and delete of its text protocol.
  *
- * libmemcached limits each wait and not a whole call, so a server that answers in a trickle can
- * hold a call beyond its deadline. */
-#include <libmemcached/memcached.h>
-#include <stdlib.h>
+ * libmemcached is not used, because it reports ERROR and SERVER_ERROR in reply to a get as a miss.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
 
-#include "client/base/clock.h"
-#include "server/origin/backend/driver.h"
+#include "client/base/conf_values.h"
+#include "server/origin/backend/link.h"
 
 /* By default memcached takes items of 1 MiB, with their key and header. */
-enum { NAME_BYTES_MAX = 250, VALUE_BYTES_MAX = 1023 << 10 };
+enum { NAME_BYTES_MAX = 250, VALUE_BYTES_MAX = 1023 << 10, LINE_SIZE = NAME_BYTES_MAX + 64 };
 
-struct server {
-    const struct sherd_origin_url *url;
-    memcached_st *client; /* NULL: not connected */
-    char *value;          /* of a put */
+/* The bytes of the link's piece that have arrived and are not yet taken. */
+struct reply {
+    struct sherd_origin_link *link;
+    size_t start, end;
+    char line[LINE_SIZE]; /* the latest, without its end */
 };
-
-typedef memcached_return_t command_fn(struct server *server, struct sherd_driver_call *call);
 
 static const char *check_name(struct sherd_bytes name)
 {
@@ -31,120 +31,122 @@ static const char *check_name(struct sherd_bytes name)
                      "250 bytes with the origin's prefix";
 }
 
-static void *open_server(const struct sherd_driver_target *target)
+static bool fill(struct reply *r)
 {
-    struct server *server = calloc(1, sizeof(*server));
-
-    if (server) server->url = &target->url;
-    return server;
+    if (r->start < r->end) return true;
+    r->start = 0;
+    r->end = sherd_origin_link_receive(r->link, r->link->piece, sizeof(r->link->piece));
+    return r->end > 0;
 }
 
-/* Freeing a client sends "quit", and waits for the server to hang up. */
-static void disconnect(struct server *server)
+static bool fail(const struct reply *r)
 {
-    if (!server->client) return;
-    memcached_behavior_set(server->client, MEMCACHED_BEHAVIOR_POLL_TIMEOUT, 1);
-    memcached_free(server->client);
-    server->client = NULL;
+    return sherd_driver_end(r->link->call, SHERD_BACKEND_FAILED, "memcached answered '%.100s'",
+                            r->line);
 }
 
-static void close_server(void *state)
+static bool read_line(struct reply *r)
 {
-    disconnect(state);
-    free(state);
-}
-
-static memcached_return_t attempt(struct server *server, struct sherd_driver_call *call,
-                                  command_fn *command)
-{
-    uint32_t ms = sherd_clock_ms_until(call->deadline_us);
-
-    if (!server->client) {
-        server->client = memcached_create(NULL);
-        if (!server->client || memcached_server_add(server->client, server->url->host,
-                                                    server->url->port) != MEMCACHED_SUCCESS)
-            return MEMCACHED_MEMORY_ALLOCATION_FAILURE;
-        memcached_behavior_set(server->client, MEMCACHED_BEHAVIOR_TCP_NODELAY, 1);
+    memset(r->line, 0, sizeof(r->line));
+    for (size_t size = 0; size < sizeof(r->line) - 1; size++) {
+        if (!fill(r)) return false;
+        r->line[size] = r->link->piece[r->start++];
+        if (size == 0 || memcmp(r->line + size - 1, "\r\n", 2) != 0) continue;
+        r->line[size - 1] = '\0';
+        return true;
     }
-    memcached_behavior_set(server->client, MEMCACHED_BEHAVIOR_CONNECT_TIMEOUT, ms);
-    memcached_behavior_set(server->client, MEMCACHED_BEHAVIOR_POLL_TIMEOUT, ms);
-    return command(server, call);
+    return fail(r);
 }
 
-static bool is_answer(memcached_return_t rc)
+static bool expect_line(struct reply *r, const char *text)
 {
-    return rc == MEMCACHED_SUCCESS || rc == MEMCACHED_NOTFOUND;
+    return read_line(r) && (strcmp(r->line, text) == 0 || fail(r));
 }
 
-static void run(struct server *server, struct sherd_driver_call *call, command_fn *command)
+/* Parses "VALUE name flags size". */
+static bool parse_header(const struct reply *r, uint64_t *size)
 {
-    bool was_connected = server->client != NULL;
-    memcached_return_t rc = attempt(server, call, command);
+    char start[LINE_SIZE];
+    size_t start_size =
+        (size_t)snprintf(start, sizeof(start), "VALUE %s ", (const char *)r->link->call->name.data);
+    const char *rest = r->line + start_size;
+    uint64_t flags = 0;
 
-    /* The server may have closed a connection that was kept. All commands can be repeated. */
-    if (!is_answer(rc) && was_connected && sherd_driver_has_time(call)) {
-        disconnect(server);
-        rc = attempt(server, call, command);
+    return strncmp(r->line, start, start_size) == 0 &&
+           sherd_conf_parse_digits(&rest, &flags) == 0 && *rest++ == ' ' &&
+           sherd_conf_parse_digits(&rest, size) == 0 && *rest == '\0';
+}
+
+static bool read_value(struct reply *r)
+{
+    uint64_t left = 0;
+
+    if (!parse_header(r, &left)) return fail(r);
+    while (left > 0) {
+        if (!fill(r)) return false;
+
+        size_t size = left < r->end - r->start ? (size_t)left : r->end - r->start;
+
+        if (!sherd_driver_deliver(r->link->call, r->link->piece + r->start, size)) return false;
+        r->start += size;
+        left -= size;
     }
-    if (!is_answer(rc) && sherd_driver_has_time(call))
-        sherd_driver_end(call, rc == MEMCACHED_E2BIG ? SHERD_BACKEND_REFUSED : SHERD_BACKEND_FAILED,
-                         "memcached: %s", memcached_strerror(NULL, rc));
+    return expect_line(r, "") && expect_line(r, "END");
 }
 
-static memcached_return_t send_get(struct server *server, struct sherd_driver_call *call)
+static bool send_command(struct sherd_origin_link *link, struct sherd_driver_call *call,
+                         const char *verb, const char *rest)
 {
-    memcached_return_t rc = MEMCACHED_FAILURE;
-    size_t size = 0;
-    uint32_t flags = 0;
-    char *value =
-        memcached_get(server->client, call->name.data, call->name.size, &size, &flags, &rc);
+    char line[LINE_SIZE];
+    int size = snprintf(line, sizeof(line), "%s %s%s", verb, (const char *)call->name.data, rest);
 
-    if (rc == MEMCACHED_SUCCESS) sherd_driver_deliver(call, value, size);
-    if (rc == MEMCACHED_NOTFOUND) call->result.status = SHERD_BACKEND_ABSENT;
-    free(value);
-    return rc;
+    return sherd_origin_link_begin(link, call) && sherd_origin_link_send(link, line, (size_t)size);
+}
+
+static void get(void *state, struct sherd_driver_call *call)
+{
+    struct reply reply = {.link = state};
+
+    if (!send_command(state, call, "get", "") || !sherd_origin_link_end_request(state) ||
+        !read_line(&reply))
+        return;
+    if (strcmp(reply.line, "END") == 0)
+        call->result.status = SHERD_BACKEND_ABSENT;
+    else
+        read_value(&reply);
 }
 
 /* Even a set that memcached refuses removes the old value, so every failure is uncertain. */
-static memcached_return_t send_set(struct server *server, struct sherd_driver_call *call)
-{
-    call->result.is_uncertain = true;
-    return memcached_set(server->client, call->name.data, call->name.size, server->value,
-                         (size_t)call->source.size, 0, 0);
-}
-
-static memcached_return_t send_delete(struct server *server, struct sherd_driver_call *call)
-{
-    call->result.is_uncertain = true;
-    return memcached_delete(server->client, call->name.data, call->name.size, 0);
-}
-
-static void get(void *state, struct sherd_driver_call *call) { run(state, call, send_get); }
-
 static void put(void *state, struct sherd_driver_call *call)
 {
-    struct server *server = state;
+    struct reply reply = {.link = state};
+    char rest[32];
 
-    server->value = malloc((size_t)call->source.size + 1);
-    if (!server->value)
-        sherd_driver_end(call, SHERD_BACKEND_FAILED, "no memory left");
-    else if (sherd_driver_take(call, server->value, (size_t)call->source.size) &&
-             sherd_driver_has_time(call))
-        run(server, call, send_set);
-    free(server->value);
-    server->value = NULL;
+    (void)snprintf(rest, sizeof(rest), " 0 0 %" PRIu64 "\r\n", call->source.size);
+    if (!send_command(state, call, "set", rest) || !sherd_origin_link_send_source(state) ||
+        !sherd_origin_link_end_request(state))
+        return;
+    call->result.is_uncertain = true;
+    if (!expect_line(&reply, "STORED") && strstr(reply.line, "too large"))
+        call->result.status = SHERD_BACKEND_REFUSED;
 }
 
 static void remove_key(void *state, struct sherd_driver_call *call)
 {
-    run(state, call, send_delete);
+    struct reply reply = {.link = state};
+
+    if (!send_command(state, call, "delete", "") || !sherd_origin_link_end_request(state)) return;
+    call->result.is_uncertain = true;
+    if (read_line(&reply) && strcmp(reply.line, "DELETED") != 0 &&
+        strcmp(reply.line, "NOT_FOUND") != 0)
+        fail(&reply);
 }
 
 const struct sherd_driver sherd_driver_memcached = {
     .value_bytes_max = VALUE_BYTES_MAX,
     .check_name = check_name,
-    .open = open_server,
-    .close = close_server,
+    .open = sherd_origin_link_open,
+    .close = sherd_origin_link_close,
     .get = get,
     .put = put,
     .remove = remove_key,

@@ -2,8 +2,10 @@
 import collections
 import json
 import os
+import socket
 import subprocess
 import sys
+import threading
 import time
 import unittest
 
@@ -308,6 +310,20 @@ class Memcached(Case):
     def test_the_limit_of_a_value(self):
         self.expect("OK", "put", b"k" * 246, bytes(1023 << 10))
         self.expect("REFUSED", "check", b"key", bytes((1023 << 10) + 1))
+
+    def test_only_a_whole_reply_counts(self):
+        def answer(reply):
+            with server.accept()[0] as connection:
+                connection.recv(100)
+                connection.sendall(reply)
+
+        with socket.create_server(("127.0.0.1", PORT + 2)) as server:
+            self.backend = self.open(f"memcached://127.0.0.1:{PORT + 2}")
+            for reply in (b"ERROR Too many open connections\r\n", b"SERVER_ERROR out of memory\r\n",
+                          b"", b"x" * 999, b"VALUE key 0 9\r\nabc", b"VALUE yek 0 1\r\na\r\nEND\r\n",
+                          b"VALUE key 0 1\r\nab\r\nEND\r\n"):
+                threading.Thread(target=answer, args=[reply], daemon=True).start()
+                self.expect("FAILED", "get", b"key")
 
 
 origin.start()
