@@ -44,7 +44,6 @@ if(SHERD_PROGRAMS)
   pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET GLOBAL cjose)
   pkg_check_modules(CURL REQUIRED IMPORTED_TARGET GLOBAL libcurl)
   pkg_check_modules(HIREDIS REQUIRED IMPORTED_TARGET GLOBAL hiredis) # for origins
-  pkg_check_modules(MEMCACHED REQUIRED IMPORTED_TARGET GLOBAL libmemcached)
   pkg_check_modules(MD REQUIRED IMPORTED_TARGET GLOBAL libmd) # SHA-256
   pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET GLOBAL libsystemd) # readiness
 endif()

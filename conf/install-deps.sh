@@ -13,7 +13,7 @@ set -eu
 build="gcc libc6-dev cmake ninja-build pkg-config libisal-dev libzmq3-dev libczmq-dev libbsd-dev
     libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev libsodium-dev
     liblua5.1-0-dev libmicrohttpd-dev libgnutls28-dev libcjose-dev libssl-dev
-    libcurl4-openssl-dev libexpat1-dev libhiredis-dev libmemcached-dev libsystemd-dev
+    libcurl4-openssl-dev libexpat1-dev libhiredis-dev libsystemd-dev
     scdoc dpkg-dev file"
 tests="libcmocka-dev clang clang-format clang-tidy libclang-rt-14-dev spin gcovr git patch
     e2fsprogs iproute2 nftables" # network namespaces: tests/chaos/run.sh
