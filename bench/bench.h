@@ -43,7 +43,7 @@ struct bench_options {
     size_t fault_count;
     uint64_t value_size, key_size, records, operations, duration_ms, target;
     uint64_t depth, clients, threads, runs, warmup, seed, timeout_ms;
-    uint64_t node, servers, batch, record, answer, rounds, cell_ms, goal, base_port;
+    uint64_t node, servers, batch, record, answer, rounds, cell_ms, goal, base_port, near_bytes;
     const char *folder; /* the word of a command that takes one */
 };
 
@@ -76,6 +76,7 @@ enum bench_option {
     BENCH_VERIFY,
     BENCH_QUORUM,
     BENCH_COALESCE,
+    BENCH_NEAR_CACHE,
     BENCH_AT,
     BENCH_FORMAT,
     BENCH_CSV,

@@ -1,5 +1,5 @@
 /* options.c - the command line: a table of options, shared by all commands. */
-#include <sherd/sherd.h>
+#include <sherd/near.h>
 
 #include <bsd/stdlib.h>
 #include <getopt.h>
@@ -89,6 +89,8 @@ static const struct row {
                       "a write ends when a quorum has it, not all nodes that can be reached"},
     [BENCH_COALESCE] = {"coalesce", FLAG, FIELD(coalesce), 0, 0, "",
                         "of a client's writes that wait for one key only the last is sent"},
+    [BENCH_NEAR_CACHE] = {"near-cache", SIZE, FIELD(near_bytes), SHERD_NEAR_BYTES_MIN, UINT64_C(1) << 40,
+                          "SIZE", "each client has a near cache, so reads are not linearizable"},
     [BENCH_AT] = {"at", FAULT, 0, 0, 0, "WHEN FAULT", "a fault during the run, see below"},
     [BENCH_FORMAT] = {"format", TEXT, FIELD(format), 0, 0, "ycsb", "print what YCSB would print"},
     [BENCH_CSV] = {"csv", TEXT, FIELD(csv), 0, 0, "FILE", "write a line for each second"},

@@ -10,8 +10,8 @@
 
 enum {
     RIVALS_MAX = 8,
-    SYSTEMS_MAX = RIVALS_MAX + 1, /* 0 is sherd */
-    TRIALS_MAX = 2,               /* writes and reads, or the one of -w */
+    SYSTEMS_MAX = RIVALS_MAX + 2, /* 0 is sherd; see system_count() */
+    TRIALS_MAX = 2,               /* writes and reads, B and C, or the one of -w */
 };
 
 /* Of a trial's figures, in JSON. */
@@ -39,6 +39,12 @@ struct comparison {
 
 /* ---- Measuring ---- */
 
+/* If sherd has a near cache, the last system is sherd without it. */
+static size_t system_count(const struct comparison *c)
+{
+    return 1 + c->count + (c->options->near_bytes != 0);
+}
+
 static int add_trial(struct comparison *c, const char *workload, const struct names *names)
 {
     struct trial *t = &c->trials[c->trial_count++];
@@ -60,6 +66,10 @@ static int add_trials(struct comparison *c)
     int code;
 
     if (c->options->workload != NULL) return add_trial(c, c->options->workload, &of_any);
+    if (c->options->near_bytes != 0) {
+        code = add_trial(c, "b", &of_any);
+        return code != 0 ? code : add_trial(c, "c", &of_any);
+    }
     code = add_trial(c, "write", &of_writes);
     return code != 0 ? code : add_trial(c, "read", &of_reads);
 }
@@ -81,6 +91,12 @@ static int measure(const struct comparison *c, struct trial *t, size_t run)
 
     for (size_t i = 0; i < c->count && code == 0; i++)
         code = bench_rival_rate(c->rivals[i], &t->work, &t->rates[i + 1][run]);
+    if (code == 0 && t->work.near_bytes != 0) {
+        struct bench_work plain = t->work;
+
+        plain.near_bytes = 0;
+        code = bench_workers_rate(&plain, &t->rates[c->count + 1][run]);
+    }
     t->work.seed++;
     return code;
 }
@@ -89,7 +105,8 @@ static int measure(const struct comparison *c, struct trial *t, size_t run)
 
 static const char *name_of(const struct comparison *c, size_t system)
 {
-    return system == 0 ? "sherd" : bench_rival_name(c->rivals[system - 1]);
+    if (system == 0) return c->options->near_bytes != 0 ? "sherd-near" : "sherd";
+    return system > c->count ? "sherd" : bench_rival_name(c->rivals[system - 1]);
 }
 
 /* Medians, in operations a second. */
@@ -107,16 +124,19 @@ static struct figures figures_of(const struct comparison *c, size_t trial, size_
                             bench_ratio_of_medians(ours, theirs, runs)};
 }
 
-static void print_json(const struct comparison *c, size_t system)
+/* One line with the trials from `first` to `last`. */
+static void print_json_line(const struct comparison *c, size_t system, size_t first, size_t last)
 {
     const struct bench_options *o = c->options;
 
     printf("{\"workload\":\"compare\",\"system\":\"%s\",\"value\":%llu,\"depth\":%llu,",
            name_of(c, system), (unsigned long long)o->value_size, (unsigned long long)o->depth);
-    if (o->workload != NULL)
-        printf("\"of\":\"%s\",\"wanted\":\"%s\",", o->workload,
-               bench_wanted_names[c->trials[0].load.wanted]);
-    for (size_t i = 0; i < c->trial_count; i++) {
+    if (c->trials[first].names == &of_any)
+        printf("\"of\":\"%s\",\"wanted\":\"%s\",",
+               o->workload ? o->workload : c->trials[first].load.name,
+               bench_wanted_names[c->trials[first].load.wanted]);
+    if (o->near_bytes != 0) printf("\"near_cache\":%llu,", (unsigned long long)o->near_bytes);
+    for (size_t i = first; i <= last; i++) {
         const struct names *names = c->trials[i].names;
         struct figures f = figures_of(c, i, system);
 
@@ -126,6 +146,15 @@ static void print_json(const struct comparison *c, size_t system)
     printf("\"quorum\":%s}\n", o->quorum ? "true" : "false");
 }
 
+/* Writes and reads share a line, because their figures have different names. */
+static void print_json(const struct comparison *c, size_t system)
+{
+    size_t step = c->trials[0].names == &of_any ? 1 : c->trial_count;
+
+    for (size_t i = 0; i < c->trial_count; i += step)
+        print_json_line(c, system, i, i + step - 1);
+}
+
 static void print_table(const struct comparison *c)
 {
     const struct bench_options *o = c->options;
@@ -133,11 +162,12 @@ static void print_table(const struct comparison *c)
     printf("values of %llu bytes, %llu at once; medians of %llu runs, side by side\n"
            "%-18s %-12s %10s %21s\n",
            (unsigned long long)o->value_size, (unsigned long long)o->depth,
-           (unsigned long long)o->runs, "workload", "store", "ops/s", "sherd, times as many");
+           (unsigned long long)o->runs, "workload", "store", "ops/s",
+           o->near_bytes != 0 ? "near, times as many" : "sherd, times as many");
     for (size_t i = 0; i < c->trial_count; i++) {
         const struct bench_workload *load = &c->trials[i].load;
 
-        for (size_t system = 0; system <= c->count; system++) {
+        for (size_t system = 0; system < system_count(c); system++) {
             struct figures f = figures_of(c, i, system);
             printf("%-6s %-11s %-12s %10.0f %21.2f\n", load->name, bench_wanted_names[load->wanted],
                    name_of(c, system), f.theirs, f.times);
@@ -165,6 +195,7 @@ static int start_rivals(struct comparison *c, const char *names)
 
 static int compare_stores(const struct bench_options *o)
 {
+    const char *usual = o->near_bytes != 0 ? "redis" : "redis-wait,redis,memcached,etcd";
     struct comparison *c = calloc(1, sizeof(*c));
     int code;
 
@@ -172,14 +203,13 @@ static int compare_stores(const struct bench_options *o)
     c->options = o;
     code = add_trials(c);
     if (code == 0) code = bench_cluster_conf(o, c->conf);
-    if (code == 0)
-        code = start_rivals(c, o->with != NULL ? o->with : "redis-wait,redis,memcached,etcd");
+    if (code == 0) code = start_rivals(c, o->with != NULL ? o->with : usual);
     if (code == 0) code = fill(c);
     for (size_t run = 0; run < o->runs; run++)
         for (size_t i = 0; i < c->trial_count && code == 0; i++)
             code = measure(c, &c->trials[i], run);
     if (code == 0 && !o->json) print_table(c);
-    for (size_t i = 0; i <= c->count && code == 0 && o->json; i++)
+    for (size_t i = 0; i < system_count(c) && code == 0 && o->json; i++)
         print_json(c, i);
     for (size_t i = 0; i < c->count; i++)
         bench_rival_stop(c->rivals[i]);
@@ -190,13 +220,13 @@ static int compare_stores(const struct bench_options *o)
 static int run(const struct bench_options *o)
 {
     const char *conf = getenv("SHERD_CONF");
-    bool names_other = o->dir != NULL || o->conf != NULL || o->with != NULL;
+    bool names_other = o->dir != NULL || o->conf != NULL || o->with != NULL || o->near_bytes != 0;
 
     if (o->wanted != NULL && o->workload == NULL)
         return bench_fail(BENCH_USAGE, "--wanted goes with -w");
     if (o->engines && names_other)
         return bench_fail(BENCH_USAGE, "--engines starts clusters of its own: leave out --dir, "
-                                       "--conf and --with");
+                                       "--conf, --with and --near-cache");
     if (o->engines || (!names_other && (conf == NULL || conf[0] == '\0')))
         return bench_engines_compare(o);
     if (o->base_port != 0) return bench_fail(BENCH_USAGE, "--base-port goes with --engines");
@@ -216,6 +246,9 @@ const struct bench_command bench_compare = {
         "primary and two replicas, and waits for both with each batch that writes: like 4+2,\n"
         "it bears the loss of two. Of etcd there are three. The last column says how many\n"
         "times as fast sherd is.\n\n"
+        "With --near-cache it runs YCSB B and C on sherd with that cache (sherd-near), on one\n"
+        "Redis, and on sherd without it. Each run begins with an empty cache and a warm-up.\n\n"
+        "  sherd-bench compare --dir /tmp/six --near-cache 256MiB --operations 2000000\n"
         "  sherd-bench compare --engines --depth 1 --records 2000\n"
         "  sherd-bench compare --dir /tmp/six -w b --with redis-wait,etcd\n"
         "  sherd-bench compare --dir /tmp/six --value 64KiB --records 5000\n"
@@ -224,6 +257,6 @@ const struct bench_command bench_compare = {
                BENCH_TAKES(WANTED) | BENCH_TAKES(OPERATIONS) | BENCH_TAKES(RECORDS) |
                BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) | BENCH_TAKES(DEPTH) | BENCH_TAKES(RUNS) |
                BENCH_TAKES(TIMEOUT) | BENCH_TAKES(QUORUM) | BENCH_TAKES(ENGINES) |
-               BENCH_TAKES(BASE_PORT),
+               BENCH_TAKES(BASE_PORT) | BENCH_TAKES(NEAR_CACHE),
     .run = run,
 };

@@ -65,6 +65,7 @@ int bench_plan(const struct bench_options *o, struct bench_workload *load, struc
         .timeout_ms = (uint32_t)o->timeout_ms,
         .ack_quorum = o->quorum,
         .coalesce = o->coalesce,
+        .near_bytes = o->near_bytes,
         .seed = bench_is_given(o, BENCH_SEED) ? o->seed : bench_now_ns(),
         .fill = o->fill,
         .verify = o->verify || load->verifies,

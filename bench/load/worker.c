@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <sherd/near.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -361,7 +362,11 @@ static int open_worker(struct bench_worker *w)
                          work->workload->value_size);
         w->idle[w->idle_count++] = &w->slots[i];
     }
-    return sherd_open(&options, &w->client, w->error, sizeof(w->error));
+
+    int rc = sherd_open(&options, &w->client, w->error, sizeof(w->error));
+
+    if (rc < 0 || work->near_bytes == 0) return rc;
+    return sherd_near_enable(w->client, &(struct sherd_near_options){.bytes = work->near_bytes});
 }
 
 void bench_worker_open(struct bench_worker *w) { w->rc = open_worker(w); }

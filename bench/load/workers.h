@@ -26,6 +26,7 @@ struct bench_work {
     unsigned depth, clients;
     uint32_t timeout_ms;
     bool ack_quorum, coalesce;
+    uint64_t near_bytes; /* of the near cache of each client; 0: none */
     uint64_t seed;
     bool fill;   /* a read that finds nothing is a miss, and writes the value */
     bool verify; /* all bytes that are read, not only those at both ends */
