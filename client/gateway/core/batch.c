@@ -410,6 +410,14 @@ static void on_read(struct sherd_op *op)
     read_more(b);
 }
 
+/* Whatever decides on a write, or reads several keys at one instant, needs the cluster's value. */
+static bool may_be_stale(const struct gateway_batch *b)
+{
+    for (size_t j = 0; j < b->job_count; j++)
+        if (!b->jobs[j]->may_be_stale) return false;
+    return b->slot_count == 1;
+}
+
 static void read_more(struct gateway_batch *b)
 {
     while (b->outcome == SHERD_OK && b->asked < b->slot_count && b->pending < OPERATIONS_AT_ONCE) {
@@ -423,6 +431,7 @@ static void read_more(struct gateway_batch *b)
                                 .key = slot->key->key,
                                 .tell_deletion = true,
                                 .skip_origin = b->validations != 0,
+                                .near_use = may_be_stale(b) ? SHERD_NEAR_ALLOW : SHERD_NEAR_BYPASS,
                                 .done = on_read,
                                 .context = b};
 

@@ -35,6 +35,7 @@ struct gateway_job {
     struct gateway_key *keys;
     size_t key_count;
     bool needs_version; /* it compares versions, or tells one */
+    bool may_be_stale;  /* it only shows a value, which the near cache may supply */
     bool may_abandon;   /* `run` may return false: it shares nothing with others */
     /* It only sets or deletes keys, whatever they held. Where writes go to an origin, which has no
      * transactions, it writes them one by one instead of ending UNSUPPORTED. */

@@ -111,7 +111,8 @@ int gateway_loop_new(struct gateway *gateway, struct gateway_loop **out, char *e
     TAILQ_INIT(&loop->tasks);
     rc = sherd_open(&gateway->cluster, &loop->client, error, error_size);
     if (rc == 0) {
-        rc = open_descriptors(loop);
+        if (gateway->near.bytes != 0) rc = sherd_near_enable(loop->client, &gateway->near);
+        if (rc == 0) rc = open_descriptors(loop);
         snprintf(error, error_size, "cannot make an event loop: %s", strerror(-rc));
     }
     if (rc < 0)

@@ -1,6 +1,7 @@
 /* GET and HEAD of a key. A large value is read part by part, as fast as the client takes it. */
 #include <inttypes.h>
 #include <sherd/async.h>
+#include <sherd/near.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -69,6 +70,7 @@ static void reply(struct http_request *r, bool is_modified)
                    MHD_create_response_from_buffer(d->length, (char *)value->data + d->first,
                                                    MHD_RESPMEM_PERSISTENT));
     http_headers_put_etag(r, value->version);
+    http_reply_header(r, "Sherd-Read", "%s", sherd_read_source_name(d->read.source));
     if (!is_modified) return;
     http_headers_put_attributes(r, value->attributes);
     http_reply_header(r, MHD_HTTP_HEADER_ACCEPT_RANGES, "bytes");
@@ -148,11 +150,19 @@ static void on_read(struct sherd_op *op)
         reply(r, true);
 }
 
+static bool may_be_stale(const struct http_request *r)
+{
+    const char *control = http_request_header(r, MHD_HTTP_HEADER_CACHE_CONTROL);
+
+    return !control || !strcasestr(control, "no-cache");
+}
+
 static void run(struct http_request *r)
 {
     struct download *d = r->state;
 
     d->read.kind = SHERD_OP_GET; /* also for HEAD, because LOOK brings no attributes */
+    d->read.near_use = may_be_stale(r) ? SHERD_NEAR_ALLOW : SHERD_NEAR_BYPASS;
     http_request_submit(r, &d->read, on_read);
 }
 

@@ -305,6 +305,7 @@ void memcached_storage_prepare(struct memcached_operation *o)
     o->job.keys = &o->key;
     o->job.key_count = 1;
     o->job.needs_version = r->has_cas || r->wants_cas;
+    o->job.may_be_stale = r->command == MEMCACHED_GET && !r->has_exptime;
     o->job.run = run;
 }
 

@@ -68,6 +68,14 @@ static bool is_allowed(struct redis_call *call)
     return false;
 }
 
+/* After a WATCH, what is read decides on the writes of the transaction. */
+static bool may_be_stale(const struct redis_call *call)
+{
+    const struct redis_session *session = gateway_connection_session(call->connection);
+
+    return (call->command->flags & (REDIS_WRITES | REDIS_SCRIPT)) == 0 && !session->multi;
+}
+
 static void submit(struct redis_call *call)
 {
     struct redis_plan plan;
@@ -81,7 +89,10 @@ static void submit(struct redis_call *call)
 
     struct redis_request *request =
         redis_request_new(call->connection, call->client, call->command, &plan);
-    if (request) redis_request_submit(request);
+    if (request) {
+        request->job.may_be_stale = may_be_stale(call);
+        redis_request_submit(request);
+    }
     if (call->command->flags & REDIS_SCRIPT) gateway_connection_pause(call->connection);
 }
 
