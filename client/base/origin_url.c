@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -177,6 +178,6 @@ const char *sherd_origin_url_parse(const char *text, struct sherd_origin_url *ou
     for (size_t i = 0; i < size; i++)
         if ((unsigned char)text[i] < ' ' || (unsigned char)text[i] > '~')
             return "it must be printable ASCII; write other bytes as %XX";
-    memcpy(trimmed, text, size);
+    (void)snprintf(trimmed, sizeof(trimmed), "%.*s", (int)size, text);
     return parse_trimmed(trimmed, out);
 }
