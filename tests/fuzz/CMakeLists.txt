@@ -54,7 +54,7 @@ set(cli ${PROJECT_SOURCE_DIR}/client/cli)
 sherd_sources(cli_sources ${cli} ${cli}/access ${cli}/data ${cli}/admin ${cli}/local
   ${cli}/archive ${cli}/control ${cli}/setup)
 list(APPEND cli_sources
-  ${PROJECT_SOURCE_DIR}/client/access/credential.c
+  ${PROJECT_SOURCE_DIR}/client/access/credential.c ${PROJECT_SOURCE_DIR}/client/base/origin_url.c
   ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c
   ${PROJECT_SOURCE_DIR}/client/base/conf_settings.c)
 set_source_files_properties(${cli_sources} PROPERTIES
