@@ -237,6 +237,12 @@ const struct sherd_hot_stats *sherd_hot_stats(const struct sherd_hot *hot, uint1
 
 /* ---- reading ---- */
 
+static void move_to_back(struct share *share, struct copy *copy)
+{
+    TAILQ_REMOVE(&share->copies, copy, link);
+    TAILQ_INSERT_TAIL(&share->copies, copy, link);
+}
+
 bool sherd_hot_read(struct sherd_hot *hot, const struct sherd_store_key *key, bool with_shard,
                     struct sherd_record *record, zmq_msg_t **frame)
 {
@@ -249,8 +255,7 @@ bool sherd_hot_read(struct sherd_hot *hot, const struct sherd_store_key *key, bo
         ++*(copy ? &share->stats.hits : &share->stats.misses);
     }
     if (!copy) return false;
-    TAILQ_REMOVE(&share->copies, copy, link);
-    TAILQ_INSERT_TAIL(&share->copies, copy, link);
+    move_to_back(share, copy);
     record->promised = copy->promised;
     record->refused = copy->refused;
     record->count = 1;
@@ -298,8 +303,7 @@ static bool make_space(struct sherd_hot *hot, struct share *share, uint64_t hash
         needed -= kept->bytes;
         /* One read is no sign of popularity, even beside a copy whose count has faded. */
         if (frequency > MAX(displaced, 1U)) continue;
-        TAILQ_REMOVE(&share->copies, kept, link);
-        TAILQ_INSERT_TAIL(&share->copies, kept, link);
+        move_to_back(share, kept);
         return false;
     }
     for (struct copy *next = NULL; first != kept; first = next) {

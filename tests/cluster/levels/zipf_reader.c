@@ -46,7 +46,7 @@ static bool has_place_for_new_key(struct sherd_client *client)
 
 int main(int argc, char **argv)
 {
-    long reads = argc == 4 ? strtol(argv[3], NULL, 10) : 0, hits = 0;
+    long reads = argc == 4 ? strtol(argv[3], NULL, 10) : 0, hits = 0, counted = 0;
     struct sherd_client *client;
     uint64_t random = 1;
     char error[256] = "usage: zipf_reader CONF NAMESPACE READS";
@@ -64,9 +64,11 @@ int main(int argc, char **argv)
         double uniform = (double)(random_next(&random) >> 11) / (double)(UINT64_C(1) << 53);
 
         rc = use(client, (unsigned)pow(KEYS, uniform));
-        if (i >= reads / 3) hits += rc;
+        if (i < reads / 3) continue;
+        hits += rc;
+        counted++;
     }
     sherd_close(client);
-    if (rc >= 0) printf("%ld\n", 1000 * hits / (reads - reads / 3));
+    if (rc >= 0 && counted > 0) printf("%ld\n", 1000 * hits / counted);
     return rc < 0;
 }

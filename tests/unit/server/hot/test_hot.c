@@ -11,14 +11,14 @@
 #include "server/store/hot.h"
 #include "tests/support/random.h"
 
-enum { SMALL = 1000, LARGE = 100000, CAPACITY = 1000000, OTHER = 1 };
+enum { SMALL = 1000, LARGE = 100000, TOO_LARGE = 200000, CAPACITY = 1000000, OTHER = 1 };
 
 static struct {
     char directory[64];
     struct sherd_store *disk;
     struct sherd_hot *hot;
     struct sherd_namespaces namespaces;
-    uint8_t bytes[2 * LARGE];
+    uint8_t bytes[TOO_LARGE];
 } w;
 
 static void follow(void)
@@ -167,13 +167,13 @@ static void shares_hold_whatever_is_read(void **state)
         unsigned number = (unsigned)(random_next(&random) % (1 + i % 400));
         const struct sherd_hot_stats *stats = sherd_hot_stats(w.hot, i % 2);
 
-        read_key(i % 2, number, number % 50 == 7 ? LARGE / 4 : number * 9);
-        assert_true(stats->bytes <= stats->bytes_max && stats->bytes_max == CAPACITY / 100 * 15);
+        read_key(i % 2, number, number % 50 == 7 ? LARGE / 4 : (size_t)number * 9);
+        assert_true(stats->bytes <= stats->bytes_max && stats->bytes_max == 150000);
         assert_int_equal(stats->promotions - stats->demotions, stats->shards);
     }
     assert_true(sherd_hot_stats(w.hot, 0)->demotions > 0);
-    read_key(0, 999, 2 * LARGE);
-    assert_false(read_key(0, 999, 2 * LARGE));
+    read_key(0, 999, TOO_LARGE);
+    assert_false(read_key(0, 999, TOO_LARGE));
     sherd_hot_limit(w.hot, CAPACITY, CAPACITY / 10);
     assert_in_range(sherd_hot_bytes(w.hot), CAPACITY / 40, CAPACITY / 10);
     w.namespaces.list[0].hot_percent = w.namespaces.list[OTHER].hot_percent = 0;
