@@ -3,7 +3,9 @@
 . tests/cluster/harness/lib.sh
 . tests/cluster/gateway/gateway.sh
 
-cluster_up --store memory
+export HTTP_ORIGIN="$work/origin"
+mkdir "$HTTP_ORIGIN"
+cluster_up --store memory --origin-dirs "$HTTP_ORIGIN"
 expect 0 sherd ns create small --max-value 1000 --default-ttl 1h
 gateway_up --http 127.0.0.1:0 --http "$work/http.sock" --threads 2
 keys=http://127.0.0.1:$HTTP_PORT/v1/namespaces/default/keys
