@@ -90,6 +90,16 @@ static void add_hot(struct sherd_metrics *m, const char *ns, const json_t *hot)
     add(m, SHERD_METRIC_HOT_DEMOTIONS, SHERD_LABELS(ns), at(hot, "demotions"));
 }
 
+static void add_reads(struct sherd_metrics *m, const json_t *reads)
+{
+    for (size_t i = 0; i < json_array_size(reads); i++) {
+        const json_t *row = json_array_get(reads, i);
+
+        add(m, SHERD_METRIC_READS, SHERD_LABELS(text_at(row, "ns"), text_at(row, "source")),
+            at(row, "count"));
+    }
+}
+
 static void add_namespace(struct sherd_metrics *m, const json_t *ns)
 {
     const char *const *labels = SHERD_LABELS(text_at(ns, "name"), text_at(ns, "tier"));
@@ -202,6 +212,7 @@ void sherd_samples_of_node(struct sherd_metrics *m, const json_t *stats)
         add_outcomes(m, json_array_get(operations, i));
         add_latency(m, json_array_get(operations, i), at(stats, "latency_bounds_us"));
     }
+    add_reads(m, at(stats, "reads"));
     add_members(m, SHERD_METRIC_REFUSALS, at(stats, "counters.refused"));
     add_members(m, SHERD_METRIC_NODE_PARTITIONS, at(stats, "partitions"));
     sherd_metrics_add(m, SHERD_METRIC_PEERS_UNREACHABLE, NULL,
