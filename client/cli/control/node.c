@@ -7,10 +7,10 @@
 #include "client/cli/admin/health.h"
 #include "client/cli/bar.h"
 #include "client/cli/commands.h"
+#include "client/cli/control/change.h"
 #include "coord/base/limits.h"
 
 enum {
-    CHANGE_MS = 10000, /* long enough for another keeper to take over */
     PAUSE_MS = 200,
     LINE_EVERY_MS = 5000,
     STALLED_MS = 60000,
@@ -40,18 +40,6 @@ static int await_map(const struct cli *cli, struct cli_session *s)
 
     if (rc != 0) return cli_fail_errno(cli, rc);
     return outcome == SHERD_OK ? 0 : cli_fail_outcome(cli, no_subject, outcome);
-}
-
-static int in_session(const struct cli *cli, uint32_t timeout_ms,
-                      int (*work)(const struct cli *cli, struct cli_session *s))
-{
-    struct cli_session session;
-    int code = cli_session_open(cli, timeout_ms, &session);
-
-    if (code != 0) return code;
-    code = work(cli, &session);
-    cli_session_close(&session);
-    return code;
 }
 
 /* ---- list ---- */
@@ -142,18 +130,6 @@ static int find_node(const struct cli *cli, struct cli_session *s, uint16_t *out
     return 0;
 }
 
-/* Reports a change that was not made. 0, or an exit code. */
-static int check(const struct cli *cli, int rc, const struct sherd_member_result *result)
-{
-    if (rc != 0) return cli_fail_errno(cli, rc);
-    if (result->outcome == SHERD_OK) return 0;
-    if (result->outcome == SHERD_UNCERTAIN)
-        return cli_report(cli, result->outcome, NULL,
-                          "the keeper has not confirmed the change; run this again");
-    if (result->why[0] != '\0') return cli_report(cli, result->outcome, NULL, result->why);
-    return cli_fail_outcome(cli, (struct sherd_bytes){"keeper", strlen("keeper")}, result->outcome);
-}
-
 static int print_node(const struct cli *cli, const struct cli_session *s, uint16_t node)
 {
     struct sherd_member_info info = {0};
@@ -182,7 +158,7 @@ static int add(const struct cli *cli, struct cli_session *s)
 {
     struct sherd_member_spec spec = spec_of(&cli->options, cli->words[0]);
     struct sherd_member_result result;
-    int code = check(cli, sherd_member_add(s->client, &spec, &result), &result);
+    int code = cli_change_check(cli, sherd_member_add(s->client, &spec, &result), &result);
 
     return code != 0 ? code : print_node(cli, s, result.node);
 }
@@ -194,7 +170,8 @@ static int set(const struct cli *cli, struct cli_session *s)
     uint16_t node = 0;
     int code = find_node(cli, s, &node);
 
-    if (code == 0) code = check(cli, sherd_member_set(s->client, node, &spec, &result), &result);
+    if (code == 0)
+        code = cli_change_check(cli, sherd_member_set(s->client, node, &spec, &result), &result);
     return code != 0 ? code : print_node(cli, s, node);
 }
 
@@ -248,7 +225,8 @@ static int drain(const struct cli *cli, struct cli_session *s)
     uint16_t node = 0;
     int code = find_node(cli, s, &node);
 
-    if (code == 0) code = check(cli, sherd_member_drain(s->client, node, &result), &result);
+    if (code == 0)
+        code = cli_change_check(cli, sherd_member_drain(s->client, node, &result), &result);
     if (code == 0 && !cli->options.no_wait) code = await_empty(cli, s, node);
     return code != 0 ? code : print_node(cli, s, node);
 }
@@ -260,7 +238,7 @@ static int drain_and_remove(const struct cli *cli, struct cli_session *s)
     int code = find_node(cli, s, &node);
 
     while (code == 0) {
-        code = check(cli, sherd_member_remove(s->client, node, &result), &result);
+        code = cli_change_check(cli, sherd_member_remove(s->client, node, &result), &result);
         if (code != 0) break;
         if (cli->options.no_wait || sherd_member_is_removed(s->client, node))
             return print_node(cli, s, node);
@@ -269,23 +247,24 @@ static int drain_and_remove(const struct cli *cli, struct cli_session *s)
     return code;
 }
 
-static int run_list(struct cli *cli) { return in_session(cli, CLI_HEALTH_TIMEOUT_MS, list); }
+static int run_list(struct cli *cli) { return cli_in_session(cli, CLI_HEALTH_TIMEOUT_MS, list); }
 
-static int run_add(struct cli *cli) { return in_session(cli, CHANGE_MS, add); }
+static int run_add(struct cli *cli) { return cli_in_session(cli, CLI_CHANGE_MS, add); }
 
 static int run_set(struct cli *cli)
 {
     if ((cli->options.given & cli->command->options) == 0)
         return cli_fail(cli, CLI_USAGE,
                         "say what is to change: --endpoint, --zone, --weight or --active");
-    return in_session(cli, CHANGE_MS, set);
+    return cli_in_session(cli, CLI_CHANGE_MS, set);
 }
 
 static int run_leave(struct cli *cli)
 {
     if (cli->options.no_wait && cli->options.wait_s != 0)
         return cli_fail(cli, CLI_USAGE, "give --wait or --no-wait, not both");
-    return in_session(cli, CHANGE_MS, cli->command == &cli_node_drain ? drain : drain_and_remove);
+    return cli_in_session(cli, CLI_CHANGE_MS,
+                          cli->command == &cli_node_drain ? drain : drain_and_remove);
 }
 
 const struct cli_command cli_node_list = {

@@ -31,9 +31,24 @@ static uint8_t wanted_state(const struct sim_cluster *c, uint8_t node)
     return c->draining >> node & 1 ? SHERD_NODE_DRAINING : SHERD_NODE_ACTIVE;
 }
 
+/* The seed picks the policy. Under one that follows the load, the node after each draining one is
+ * relieved, so relief meets every fault that drains do. */
+static void tell_pool(struct sim_keeper *k)
+{
+    const struct sim_cluster *c = k->cluster;
+    struct sherd_node_pool wanted = {.policy = (uint8_t)(c->config.seed % SHERD_POLICIES)};
+
+    for (uint8_t i = 0; sherd_policy_follows_load(wanted.policy) && i < c->nodes; i++)
+        if (c->draining >> i & 1) wanted.relief[(i + 1) % c->nodes] = SHERD_RELIEF_MAX;
+    if (!c->plan.moves || memcmp(&k->map->pools.list[0], &wanted, sizeof(wanted)) == 0) return;
+    k->map->pools.list[0] = wanted;
+    k->machine.config.republish = true;
+}
+
 void sim_moves_tell_keeper(struct sim_keeper *k)
 {
     if (k->map->version == 0 || sherd_takeover_is_under_way(&k->machine)) return;
+    tell_pool(k);
     for (uint8_t i = 0; i < k->cluster->nodes; i++) {
         if (k->map->nodes[i].state == wanted_state(k->cluster, i)) continue;
         k->map->nodes[i].state = wanted_state(k->cluster, i);

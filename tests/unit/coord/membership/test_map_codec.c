@@ -341,8 +341,8 @@ static void damage_is_seen(void **state)
     assert_int_equal(decode(sherd_map_encode(made, encoded, sizeof(encoded))), row->rc);
 }
 
-/* Behind the partitions of a map without settings. */
-enum { TAIL_BYTES = 8 * SHERD_FILED_LISTS + 2 * 4 + 1 + HASH_BYTES };
+/* Behind the partitions of a map of four nodes without settings, and with one pool. */
+enum { TAIL_BYTES = 8 * SHERD_FILED_LISTS + 2 * 4 + (1 + 2 + 4) + 1 + HASH_BYTES };
 
 /* What the encoder would not write: a byte of the small map, of its first partition or of its head
  * (the partitions have a known size, and stand at the end). */
@@ -362,7 +362,7 @@ static struct patch {
     {"k is 0",                            62, -EBADMSG, false, 0    },
     {"k + m is 33",                       63, -EBADMSG, false, 31   },
     {"a kind that there is not",          64, -EBADMSG, false, 2    },
-    {"a policy that there is not",        65, -EBADMSG, false, 3    },
+    {"a policy that there is not",        65, -EBADMSG, false, 5    },
     {"compress is 2",                     66, -EBADMSG, false, 2    },
     {"a store that sheds parity",         67, -EBADMSG, false, 1    },
     {"an unknown tier",                   68, -EBADMSG, false, 2    },
