@@ -27,6 +27,7 @@ _Static_assert((int)SHERD_NS_COMPRESS == (int)SHERD_RULE_COMPRESS &&
                    (int)SHERD_NS_MIN_SHARDS == (int)SHERD_RULE_MIN_SHARDS &&
                    (int)SHERD_NS_QUOTA == (int)SHERD_RULE_QUOTA &&
                    (int)SHERD_NS_ORDER == (int)SHERD_RULE_ORDERED &&
+                   (int)SHERD_NS_POOL == (int)SHERD_RULE_POOL &&
                    (int)SHERD_NS_HOT == (int)SHERD_RULE_HOT &&
                    (int)SHERD_NS_ORIGIN == (int)SHERD_RULE_ORIGIN &&
                    (int)SHERD_NS_WRITE == (int)SHERD_RULE_WRITE_MODE,
@@ -85,6 +86,7 @@ int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], siz
             if (map->partitions[p].lost && map->partitions[p].k != 0) to->lost++;
         memcpy(to->name, ns->name, sizeof(to->name));
         memcpy(to->origin, ns->origin, sizeof(to->origin));
+        strlcpy(to->pool, sherd_pool_name(&map->pools, ns->pool), sizeof(to->pool));
         (*count)++;
     }
     return 0;
@@ -289,6 +291,24 @@ static int describe(const struct sherd_ns *ns, uint8_t action, uint16_t rules,
                                                                                         : -EINVAL;
 }
 
+/* Puts the number of the pool into a change that names one. */
+static int find_pool(struct sherd_client *c, const char name[SHERD_NS_NAME_SIZE],
+                     struct sherd_namespace_change *wanted, enum sherd_outcome *outcome)
+{
+    const struct sherd_map *map = NULL;
+
+    *outcome = SHERD_OK;
+    if (!(wanted->rules & SHERD_RULE_POOL) || name[0] == '\0') return 0;
+    if (!memchr(name, '\0', SHERD_NS_NAME_SIZE)) return -EINVAL;
+
+    int rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);
+
+    if (map) wanted->ns.pool = sherd_pool_named(&map->pools, name);
+    if (!map) *outcome = sherd_engine_map_outcome(sherd_client_engine(c));
+    if (wanted->ns.pool == SHERD_NO_POOL) *outcome = SHERD_NOT_FOUND;
+    return rc < 0 ? rc : 0;
+}
+
 /* Makes a change unless this side can tell that it is wrong. A URL with credentials is not sent. */
 static int check_and_change(struct sherd_client *c, const struct sherd_namespace_change *wanted,
                             bool needs_disks, enum sherd_outcome *outcome)
@@ -313,7 +333,9 @@ int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns, enum sher
     struct sherd_namespace_change wanted;
     int rc = describe(ns, SHERD_NAMESPACE_CREATE, SHERD_RULES_ALL, &wanted);
 
-    return rc < 0 ? rc : check_and_change(c, &wanted, ns->tier == SHERD_NS_DISK, outcome);
+    if (rc == 0) rc = find_pool(c, ns->pool, &wanted, outcome);
+    if (rc < 0 || *outcome != SHERD_OK) return rc;
+    return check_and_change(c, &wanted, ns->tier == SHERD_NS_DISK, outcome);
 }
 
 /* Sets *outcome to CONFLICT if the change would leave unwritten data without its origin. */
@@ -346,7 +368,8 @@ int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rul
 
     if (rules == 0 || rules > SHERD_RULES_ALL) return -EINVAL;
     if ((rules & SHERD_NS_ORDER) && ns->order == SHERD_NS_DEFAULT_ORDER) return -EINVAL;
-    if (rc == 0) rc = check_unwritten(c, &wanted, outcome);
+    if (rc == 0) rc = find_pool(c, ns->pool, &wanted, outcome);
+    if (rc == 0 && *outcome == SHERD_OK) rc = check_unwritten(c, &wanted, outcome);
     return rc < 0 || *outcome != SHERD_OK ? rc : check_and_change(c, &wanted, false, outcome);
 }
 

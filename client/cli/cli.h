@@ -90,6 +90,8 @@ enum cli_option {
     CLI_ENDPOINT,
     CLI_ACTIVE,
     CLI_NO_WAIT,
+    CLI_POOL,
+    CLI_POLICY,
     CLI_ORIGIN,
     CLI_ORIGIN_DIRS,
     CLI_ORIGIN_CREDENTIALS,
@@ -135,7 +137,9 @@ struct cli_options {
     uint64_t max_disk_bytes, quota_bytes;
     const char *zone; /* NULL: not given */
     uint64_t weight;
-    const char *endpoint; /* NULL: not given */
+    const char *endpoint;      /* NULL: not given */
+    const char *pool, *policy; /* NULL: not given */
+    const char *node_ids;      /* the text of --nodes, which is a list for a pool */
     bool active;
     bool no_wait;
     struct cli_attributes attributes;

@@ -48,6 +48,9 @@ extern const struct cli_command cli_keeper_migrate;
 /* node.c */
 extern const struct cli_command cli_node_list, cli_node_add, cli_node_set;
 extern const struct cli_command cli_node_drain, cli_node_remove;
+/* pool.c */
+extern const struct cli_command cli_pool_list, cli_pool_show, cli_pool_create, cli_pool_set;
+extern const struct cli_command cli_pool_remove;
 /* config.c */
 extern const struct cli_command cli_config_list, cli_config_get, cli_config_set, cli_config_unset;
 /* rebalance.c, whatif.c */

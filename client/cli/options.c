@@ -158,6 +158,10 @@ static const struct row {
                          "allow file:// origins within these folders: DIR,... (default: none)"},
     [CLI_ORIGIN_CREDENTIALS] = {"origin-credentials", PATH, FIELD(origin_credentials), 0, 0, "FILE",
                                 "the passwords and keys of origins, as JSON"},
+    [CLI_POOL] = {"pool", TEXT, FIELD(pool), 0, 0, "NAME",
+                  "the pool whose nodes hold it (default: 'default', which has all nodes)"},
+    [CLI_POLICY] = {"policy", TEXT, FIELD(policy), 0, 0, "NAME",
+                    "rendezvous (default), round-robin, random, least-used or two-choices"},
     [CLI_ORIGIN] = {"origin", TEXT, FIELD(origin), 0, 0, "URL",
                     "fetch misses from file://, http(s)://, s3://, redis://, memcached://; or none"},
     [CLI_WRITE] = {"write", TEXT, FIELD(write), 0, 0, "MODE",
@@ -185,6 +189,7 @@ static const char *const choices[LEN(rows)] = {
     [CLI_WRITE] = "through|behind|none",
     [CLI_SHED_PARITY] = "on|off",
     [CLI_ORDERED] = "on|off",
+    [CLI_POLICY] = "rendezvous|round-robin|random|least-used|two-choices",
     [CLI_TIER] = "disk|memory",
     [CLI_ROLE] = "reader|writer|gateway|admin|node",
 };
@@ -204,6 +209,8 @@ static const struct wording {
     {&cli_cluster_start, CLI_GATEWAY, "", "also start the gateway; not with NODE"},
     {&cli_node_drain, CLI_WAIT, "TIME", "wait at most 2min, or so many seconds (default: no limit)"},
     {&cli_node_remove, CLI_WAIT, "TIME", "wait at most 2min, or so many seconds (default: no limit)"},
+    {&cli_pool_create, CLI_NODES, "IDS", "the nodes of the pool, such as 0,2,5-8"},
+    {&cli_pool_set, CLI_NODES, "IDS", "all nodes of the pool, such as 0,2,5-8"},
     {&cli_get, CLI_OUT, "FILE", "write the value to FILE; -: to stdout (default)"},
     {&cli_scan, CLI_LIMIT, "N", "stop after N keys"},
     {&cli_watch, CLI_LIMIT, "N", "stop after N changes"},
@@ -396,6 +403,10 @@ static int take_next(struct cli *cli, int argc, char **argv, const struct option
         cli->options.given |= (cli_option_set)1 << (row - rows);
         if (row == &rows[CLI_HELP] || row == &rows[CLI_VERSION]) cli->options.questions++;
         if (row == &rows[CLI_NS]) note_namespace(&cli->options, optarg);
+        if (row == &rows[CLI_NODES]) {
+            cli->options.node_ids = optarg;
+            if (cli->count > 0 && strcmp(cli->words[0], "pool") == 0) return 0; /* not a count */
+        }
         return take(cli, row, optarg);
     }
     if (answer != -1) return bad_option(cli, answer, argv[optind > before ? optind - 1 : before]);

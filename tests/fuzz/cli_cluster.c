@@ -7,6 +7,7 @@
 #include <sherd/keeper.h>
 #include <sherd/nodes.h>
 #include <sherd/origin.h>
+#include <sherd/pools.h>
 #include <sherd/rebalance.h>
 #include <sherd/users.h>
 #include <stdio.h>
@@ -445,6 +446,37 @@ int sherd_member_add(struct sherd_client *c, const struct sherd_member_spec *spe
 {
     SHERD_ASSERT(spec->endpoint != NULL);
     return sherd_member_set(c, 0, spec, out);
+}
+
+int sherd_pool_remove(struct sherd_client *c, const char *name, struct sherd_member_result *out)
+{
+    SHERD_ASSERT(name != NULL);
+    return sherd_member_drain(c, 0, out);
+}
+
+int sherd_pool_set(struct sherd_client *c, const char *name, const struct sherd_pool_spec *spec,
+                   struct sherd_member_result *out)
+{
+    SHERD_ASSERT(spec->nodes != NULL || spec->policy != NULL);
+    return sherd_pool_remove(c, name, out);
+}
+
+int sherd_pool_create(struct sherd_client *c, const char *name, const struct sherd_pool_spec *spec,
+                      struct sherd_member_result *out)
+{
+    SHERD_ASSERT(spec->nodes != NULL);
+    return sherd_pool_set(c, name, spec, out);
+}
+
+int sherd_pool_describe(struct sherd_client *c, const char *name, enum sherd_outcome *outcome,
+                        char **json)
+{
+    SHERD_ASSERT(c != NULL);
+    *outcome = cli_world_outcome();
+    *json = NULL;
+    if (*outcome != SHERD_OK) return 0;
+    *json = strdup(name ? "{\"nodes\":[{\"node\":1},{\"node\":2}]}" : "{\"pools\":[{}]}");
+    return *json ? 0 : -ENOMEM;
 }
 
 int sherd_node_recover(struct sherd_client *c, uint16_t node, enum sherd_outcome *outcome)

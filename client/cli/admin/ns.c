@@ -83,6 +83,7 @@ static void print_row(const struct sherd_ns *ns, uint64_t default_ttl_ms)
            is_raft ? "etcd" : sherd_ns_words.tiers[ns->tier - SHERD_NS_DISK], shards,
            ns->quota_bytes != 0 ? cli_show_size(quota, ns->quota_bytes) : "none",
            ns->order == SHERD_NS_BY_BYTES ? "yes" : "no");
+    if (strcmp(ns->pool, "default") != 0) printf("  pool %s\n", ns->pool);
     if (ns->hot_percent != 0) printf("  hot shards in %u%% of memory\n", ns->hot_percent);
     if (ns->origin[0] != '\0')
         printf("  origin %s, write %s\n", ns->origin, sherd_ns_words.write_modes[ns->write]);
@@ -228,6 +229,16 @@ static int choose_hot(const struct cli *cli, struct sherd_ns *ns)
     return 0;
 }
 
+/* 0, or an exit code. */
+static int choose_pool(const struct cli *cli, struct sherd_ns *ns)
+{
+    const char *name = cli->options.pool;
+
+    if (!name) return 0;
+    if (name[0] != '\0' && strlcpy(ns->pool, name, sizeof(ns->pool)) < sizeof(ns->pool)) return 0;
+    return cli_fail(cli, CLI_USAGE, "--pool must be the name of a pool, not '%.60s'", name);
+}
+
 /* The URL is not repeated in a report, as it may contain a password. 0, or an exit code. */
 static int take_url(const struct cli *cli, char url[SHERD_NS_ORIGIN_SIZE])
 {
@@ -284,6 +295,7 @@ static int check_raft(const struct cli *cli)
         {CLI_ORDERED,     "ordered"    },
         {CLI_ORIGIN,      "origin"     },
         {CLI_WRITE,       "write"      },
+        {CLI_POOL,        "pool"       },
         {CLI_HOT,         "hot"        },
     };
     cli_option_set given = cli->options.given;
@@ -353,6 +365,7 @@ static int choose(const struct cli *cli, struct sherd_ns *ns)
     if (given & CLI_TAKES(DEFAULT_TTL)) ns->ttl_ms = cli->options.default_ttl_s * MS;
     if (given & CLI_TAKES(QUOTA)) ns->quota_bytes = cli->options.quota_bytes;
     code = choose_hot(cli, ns);
+    if (code == 0) code = choose_pool(cli, ns);
     return code != 0 ? code : choose_origin(cli, ns);
 }
 
@@ -369,8 +382,12 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
                      : "some writes have not reached the origin yet, so --origin and --write must "
                        "stay; 'sherd ns show' counts them";
         break;
+    case SHERD_NOT_FOUND: why = "there is no such pool; 'sherd pool list' shows them"; break;
     case SHERD_NO_QUORUM:
-        why = is_new
+        why = cli->options.pool
+                  ? "too few nodes of the pool are up for its code, which needs k + m; or "
+                    "this cluster's keeper does not answer; nothing changed"
+              : is_new
                   ? "too few nodes are up for its code, which needs k + m, or for 'default'; or "
                     "this cluster's keeper does not answer; nothing changed"
                   : "too few nodes are up and can write, or this cluster's keeper does not answer; "
@@ -411,6 +428,7 @@ static unsigned rules_of(cli_option_set given)
            (given & CLI_TAKES(MIN_SHARDS) ? SHERD_NS_MIN_SHARDS : 0u) |
            (given & CLI_TAKES(QUOTA) ? SHERD_NS_QUOTA : 0u) |
            (given & CLI_TAKES(ORDERED) ? SHERD_NS_ORDER : 0u) |
+           (given & CLI_TAKES(POOL) ? SHERD_NS_POOL : 0u) |
            (given & CLI_TAKES(HOT) ? SHERD_NS_HOT : 0u) |
            (given & CLI_TAKES(ORIGIN) ? SHERD_NS_ORIGIN | SHERD_NS_WRITE : 0u) |
            (given & CLI_TAKES(WRITE) ? SHERD_NS_WRITE : 0u);
@@ -569,7 +587,8 @@ const struct cli_command cli_ns_create = {
     .options = CLI_TAKES(CODE) | CLI_TAKES(KIND) | CLI_TAKES(EVICT) | CLI_TAKES(MAX_VALUE) |
                CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) | CLI_TAKES(SHED_PARITY) |
                CLI_TAKES(TIER) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA) | CLI_TAKES(ENGINE) |
-               CLI_TAKES(HOT) | CLI_TAKES(ORIGIN) | CLI_TAKES(WRITE) | CLI_TAKES(ORDERED),
+               CLI_TAKES(HOT) | CLI_TAKES(ORIGIN) | CLI_TAKES(WRITE) | CLI_TAKES(ORDERED) |
+               CLI_TAKES(POOL),
     .words_min = 1,
     .words_max = 1,
     .run = run_create,
@@ -581,13 +600,13 @@ const struct cli_command cli_ns_set = {
     .summary = "changes the rules of a namespace, for what is written from now on",
     .help =
         "What is not given stays as it is: the defaults are those of 'ns create'. Clients that\n"
-        "are open follow within about a second.\n\n"
+        "are open follow within about a second. With --pool the data moves in the background.\n\n"
         "  sherd ns set sessions --default-ttl 600\n"
         "  sherd ns set sessions --default-ttl 0\n"
         "  sherd ns set logs --quota 20GiB\n",
     .options = CLI_TAKES(MAX_VALUE) | CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) |
                CLI_TAKES(SHED_PARITY) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA) | CLI_TAKES(HOT) |
-               CLI_TAKES(ORIGIN) | CLI_TAKES(WRITE) | CLI_TAKES(ORDERED),
+               CLI_TAKES(ORIGIN) | CLI_TAKES(WRITE) | CLI_TAKES(ORDERED) | CLI_TAKES(POOL),
     .words_min = 1,
     .words_max = 1,
     .run = run_set,

@@ -643,6 +643,7 @@ struct sherd_ns {
     uint8_t hot_percent;
     enum sherd_ns_write write;
     char origin[SHERD_NS_ORIGIN_SIZE]; /* the URL from which misses are fetched; empty: none */
+    char pool[SHERD_NS_NAME_SIZE];     /* pools.h; empty: `default`. An unknown one is NOT_FOUND */
 };
 
 /* The members of struct sherd_ns that sherd_ns_set() can change. */
@@ -654,6 +655,7 @@ enum sherd_ns_rule {
     SHERD_NS_MIN_SHARDS = 16,
     SHERD_NS_QUOTA = 32,
     SHERD_NS_ORDER = 64,
+    SHERD_NS_POOL = 128,
     SHERD_NS_HOT = 256,
     SHERD_NS_ORIGIN = 512,
     SHERD_NS_WRITE = 1024,
