@@ -1,0 +1,217 @@
+"""origin_agent.py SHERD CLUSTER PART: the agents, against an HTTP origin that can stall and fail."""
+import http.server
+import json
+import os
+import subprocess
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+SHERD, CLUSTER, PART = sys.argv[1:]
+NOT_FOUND, REFUSED, UNCERTAIN, FAILED = 1, 3, 4, 5
+values, gets, puts = {}, [], []
+is_open, is_down = threading.Event(), threading.Event()
+pool = ThreadPoolExecutor(16)
+
+
+class Origin(http.server.BaseHTTPRequestHandler):
+    """A GET reads its value at once, but answers only when `is_open` is set."""
+
+    def answer(self, code, body=b""):
+        self.send_response(code)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def do_GET(self):
+        value = values.get(self.path[1:])
+        gets.append(self.path[1:])
+        is_open.wait()
+        if is_down.is_set():
+            return self.answer(503)
+        return self.answer(404) if value is None else self.answer(200, value)
+
+    def do_PUT(self):
+        value = self.rfile.read(int(self.headers["Content-Length"]))
+        if is_down.is_set():
+            return self.answer(503)
+        values[self.path[1:]] = value
+        puts.append((self.path[1:], value))
+        return self.answer(201)
+
+    def do_DELETE(self):
+        if is_down.is_set():
+            return self.answer(503)
+        values.pop(self.path[1:], None)
+        return self.answer(204)
+
+    def log_message(self, *_):
+        pass
+
+
+def run(*args, data=b""):
+    return subprocess.run([SHERD, *args], input=data, capture_output=True, check=False)
+
+
+def sherd(*args, code=0, data=b""):
+    done = run(*args, data=data)
+    assert done.returncode == code, (args, done.returncode, done.stderr)
+    return done.stdout
+
+
+def on(ns, *args, **more):
+    return sherd("-n", ns, *args, "--timeout", "30s", **more)
+
+
+def until(condition):
+    deadline = time.monotonic() + 90
+    while not condition():
+        assert time.monotonic() < deadline, "the condition never holds"
+        time.sleep(0.05)
+
+
+def create(ns, mode, *options):
+    sherd("ns", "create", ns, "--kind", "cache", "--origin", URL, "--write", mode, *options)
+
+
+def counter(name):
+    def total(item):
+        if isinstance(item, list):
+            return sum(map(total, item))
+        if not isinstance(item, dict):
+            return 0
+        if "fetches" in item:
+            return item[name]
+        return sum(map(total, item.values()))
+
+    return total(json.loads(sherd("stats", "--json")))
+
+
+def nodes(verb, *numbers):
+    for done in [pool.submit(sherd, "cluster", verb, str(n), "--dir", CLUSTER) for n in numbers]:
+        done.result()
+
+
+def during_fetch(ns, key, *command):
+    """Runs the command while the origin holds back its answer to a get. Returns that get."""
+    is_open.clear()
+    before = gets.count(key)
+    get = pool.submit(run, "-n", ns, "get", key, "--timeout", "30s")
+    until(lambda: gets.count(key) > before)
+    on(ns, *command)
+    is_open.set()
+    return get.result()
+
+
+def races():
+    create("none", "none")
+    create("through", "through")
+    values.update(hot=b"shared", a=b"old", b=b"old", c=b"old")
+
+    is_open.clear()
+    readers = [pool.submit(on, "none", "get", "hot") for _ in range(8)]
+    until(lambda: gets and all(reader.running() for reader in readers))
+    on("none", "set", "other", "is not held up")
+    is_open.set()
+    assert [reader.result() for reader in readers] == [b"shared"] * 8
+    assert gets == ["hot"] and counter("fetches") == 1, gets
+
+    assert during_fetch("none", "a", "set", "a", "new").stdout == b"new"
+    assert on("none", "get", "a") == b"new" and values["a"] == b"old"
+    assert during_fetch("through", "b", "set", "b", "new").stdout == b"new"
+    assert on("through", "get", "b") == values["b"] == b"new"
+    assert during_fetch("through", "c", "del", "c").returncode == NOT_FOUND
+    on("through", "get", "c", code=NOT_FOUND)
+    assert during_fetch("through", "absent", "set", "absent", "new").stdout == b"new"
+
+
+def through():
+    create("t", "through")
+    values.update(count=b"40", taken=b"x", large=os.urandom(9 << 20))
+    on("t", "add", "taken", "y", code=REFUSED)
+    for done in [pool.submit(on, "t", "incr", "count") for _ in range(12)]:
+        done.result()
+    assert [value for key, value in puts] == [b"%d" % n for n in range(41, 53)], puts
+
+    assert on("t", "get", "large") == values["large"]
+    large = os.urandom(10 << 20)
+    on("t", "set", "large", "-", data=large)
+    assert values["large"] == large and on("t", "get", "large") == large
+    assert gets.count("large") == 1
+
+    values["count"] = b"7"
+    assert on("t", "get", "count") == b"52"
+    on("t", "refresh", "count")
+    assert on("t", "get", "count") == b"7"
+
+    is_down.set()
+    on("t", "get", "unknown", code=FAILED)
+    on("t", "refresh", "count", code=FAILED)
+    assert on("t", "get", "count") == b"7"
+    assert run("-n", "t", "set", "count", "8").returncode in (UNCERTAIN, FAILED)
+    is_down.clear()
+    assert on("t", "get", "count") == b"7"
+
+    del values["count"]
+    on("t", "refresh", "count", code=NOT_FOUND)
+    on("t", "get", "count", code=NOT_FOUND)
+
+
+def behind():
+    create("b", "behind", "--tier", "disk")
+    values["gone"] = b"old"
+    wanted = {f"k{n}": b"v%d" % n for n in range(20)}
+    is_down.set()
+    for key, value in wanted.items():
+        on("b", "set", key, "first")
+        on("b", "set", key, value, "--ttl", "1ms" if key == "k0" else "1h")
+    on("b", "del", "gone")
+    assert counter("unwritten") == len(wanted) + 1
+
+    nodes("kill", 0, 1, 2)
+    nodes("start", 0, 1, 2)
+    until(lambda: run("-n", "b", "get", "k1").stdout == b"v1")
+    assert on("b", "get", "k0") == b"v0"  # it has expired from the cache, but not from the journal
+    on("b", "get", "gone", code=NOT_FOUND)
+    assert not gets and values == {"gone": b"old"}
+
+    # The others take over from an agent that stays down.
+    nodes("kill", 1)
+    is_down.clear()
+    until(lambda: values == wanted)
+    nodes("start", 1)
+    until(lambda: counter("unwritten") == 0)
+    assert all(value != b"first" for key, value in puts)
+
+
+def full():
+    create("f", "behind", "--tier", "disk", "--quota", "6MiB")
+    is_down.set()
+    wanted = {}
+    while True:
+        key, value = f"k{len(wanted)}", os.urandom(256 << 10)
+        done = run("-n", "f", "set", key, "-", data=value)
+        if done.returncode != 0:
+            break
+        wanted[key] = value
+        assert len(wanted) < 40, "the quota is never reached"
+    assert done.returncode == REFUSED and b"room" in done.stderr, done
+    assert len(wanted) >= 12, len(wanted)
+    for name, got in zip(wanted, pool.map(lambda name: on("f", "get", name), wanted)):
+        assert got == wanted[name], name
+
+    is_down.clear()
+    until(lambda: values == wanted)
+    until(lambda: run("-n", "f", "set", key, "-", data=value).returncode == 0)
+    until(lambda: values.get(key) == value)
+
+
+is_open.set()
+server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Origin)
+URL = f"http://127.0.0.1:{server.server_port}/"
+threading.Thread(target=server.serve_forever, daemon=True).start()
+try:
+    {"races": races, "through": through, "behind": behind, "full": full}[PART]()
+finally:
+    is_open.set()
