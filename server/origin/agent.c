@@ -9,7 +9,6 @@
 #include <time.h>
 
 #include "client/base/clock.h"
-#include "client/base/log.h"
 #include "client/value/compute.h"
 #include "server/origin/backlog.h"
 #include "server/origin/fetch.h"
@@ -43,6 +42,7 @@ struct sherd_agent {
     size_t thread_max;
     struct sherd_origin_counters counters;
     atomic_bool is_stopping, has_ended;
+    _Atomic uint64_t next_warning_us[SHERD_WORKER_WARNINGS];
     uint64_t review_us; /* the service's own */
 
     pthread_mutex_t mutex; /* for all that follows */
@@ -257,8 +257,7 @@ static void settle(struct thread *t, struct sherd_backlog_item *item)
 
     if (outcome == SHERD_OK) outcome = sherd_origin_settle(w);
     pthread_mutex_lock(&a->mutex);
-    if (sherd_backlog_give_back(&a->backlog, item, outcome, sherd_clock_now_us()) && w->reason[0])
-        log_warn("namespace %s: unwritten data waits for its origin: %s", w->ns.name, w->reason);
+    sherd_backlog_give_back(&a->backlog, item, outcome, sherd_clock_now_us());
     atomic_store(&a->counters.unwritten, a->backlog.count);
 }
 
@@ -375,8 +374,11 @@ int sherd_agent_start(const struct sherd_conf *conf, const struct sherd_keys *ke
     pthread_condattr_t monotonic;
 
     if (!a) return -ENOMEM;
-    a->blank = (struct sherd_worker){
-        .conf = conf, .keys = keys, .counters = &a->counters, .is_stopping = &a->is_stopping};
+    a->blank = (struct sherd_worker){.conf = conf,
+                                     .keys = keys,
+                                     .counters = &a->counters,
+                                     .is_stopping = &a->is_stopping,
+                                     .next_warning_us = a->next_warning_us};
     a->notice = notice;
     a->thread_max = MIN(MAX(LINKS_MAX / conf->node_count, THREADS_MIN), THREADS_MAX);
     TAILQ_INIT(&a->waiting);

@@ -93,13 +93,12 @@ struct sherd_backlog_item *sherd_backlog_take(struct sherd_backlog *b, uint64_t 
     return NULL;
 }
 
-bool sherd_backlog_give_back(struct sherd_backlog *b, struct sherd_backlog_item *item,
+void sherd_backlog_give_back(struct sherd_backlog *b, struct sherd_backlog_item *item,
                              enum sherd_outcome outcome, uint64_t now_us)
 {
     struct sherd_backlog_lane *lane = item->lane;
     bool is_done = outcome == SHERD_OK || outcome == SHERD_NO_NAMESPACE;
     bool has_failed = !is_done && outcome != SHERD_TIMEOUT && outcome != SHERD_CONFLICT;
-    bool is_first_failure = has_failed && lane->pause_ms == 0;
 
     lane->taken--;
     b->taken--;
@@ -109,12 +108,11 @@ bool sherd_backlog_give_back(struct sherd_backlog *b, struct sherd_backlog_item 
     if (!is_done || item->was_added_again) {
         item->due_us = outcome == SHERD_TIMEOUT ? now_us + BUSY_PAUSE_US : 0;
         TAILQ_INSERT_TAIL(&lane->waiting, item, link);
-        return is_first_failure;
+        return;
     }
     LIST_REMOVE(item, bucket_link);
     lane->count--;
     b->count--;
     b->bytes -= bytes_of(&item->key);
     free(item);
-    return false;
 }

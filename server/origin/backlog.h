@@ -46,8 +46,8 @@ bool sherd_backlog_add(struct sherd_backlog *b, const struct sherd_origin_key *k
 /* Returns a key that is due, which the caller must give back, or NULL. */
 struct sherd_backlog_item *sherd_backlog_take(struct sherd_backlog *b, uint64_t now_us);
 
-/* With the outcome of its settling. Returns true if that is the first of a series of failures. */
-bool sherd_backlog_give_back(struct sherd_backlog *b, struct sherd_backlog_item *item,
+/* With the outcome of its settling. */
+void sherd_backlog_give_back(struct sherd_backlog *b, struct sherd_backlog_item *item,
                              enum sherd_outcome outcome, uint64_t now_us);
 
 #endif

@@ -5,10 +5,12 @@
 #include <sys/param.h>
 
 #include "client/base/clock.h"
+#include "client/base/log.h"
 #include "coord/base/bytes.h"
 
 /* However long the caller would wait: a server that stops waits for its workers. */
 enum { OPERATION_MS_MAX = 5000 };
+enum { WARN_EVERY_US = 10000000 };
 
 int sherd_worker_take_map(struct sherd_worker *w, struct sherd_bytes map)
 {
@@ -109,20 +111,31 @@ bool sherd_worker_drop_cached(struct sherd_worker *w)
     return sherd_worker_run(w, &op) == SHERD_OK || op.outcome == SHERD_NOT_FOUND;
 }
 
+static void note_failure(const struct sherd_worker *w)
+{
+    _Atomic uint64_t *next_us = &w->next_warning_us[w->key.ns % SHERD_WORKER_WARNINGS];
+    uint64_t now_us = sherd_clock_now_us(), due_us = atomic_load(next_us);
+
+    atomic_fetch_add(&w->counters->failures, 1);
+    if (now_us >= due_us &&
+        atomic_compare_exchange_strong(next_us, &due_us, now_us + WARN_EVERY_US))
+        log_warn("the origin of the namespace %s has failed: %s", w->ns.name, w->reason);
+}
+
 struct sherd_backend *sherd_worker_backend(struct sherd_worker *w)
 {
     if (w->backend && strcmp(w->backend_url, w->ns.origin) == 0) return w->backend;
     sherd_backend_close(w->backend);
     w->backend = sherd_backend_open(w->ns.origin, w->conf, w->reason);
     strlcpy(w->backend_url, w->ns.origin, sizeof(w->backend_url));
-    if (!w->backend) atomic_fetch_add(&w->counters->failures, 1);
+    if (!w->backend) note_failure(w);
     return w->backend;
 }
 
 enum sherd_outcome sherd_worker_fail(struct sherd_worker *w, const struct sherd_backend_result *r)
 {
     strlcpy(w->reason, r->reason, sizeof(w->reason));
-    atomic_fetch_add(&w->counters->failures, 1);
+    note_failure(w);
     /* The next call then reads the credentials anew. */
     sherd_backend_close(w->backend);
     w->backend = NULL;

@@ -12,12 +12,15 @@
 /* The time for a step that comes after the origin was asked, whatever the caller has left. */
 enum { SHERD_WORKER_STEP_MS = 1500 };
 
+enum { SHERD_WORKER_WARNINGS = 16 }; /* namespaces whose failures are logged independently */
+
 /* The owner sets the first group of members and zeroes the rest. */
 struct sherd_worker {
     const struct sherd_conf *conf;
     const struct sherd_keys *keys;
     struct sherd_origin_counters *counters;
     const atomic_bool *is_stopping;
+    _Atomic uint64_t *next_warning_us; /* SHERD_WORKER_WARNINGS of them, shared by all workers */
 
     struct sherd_client *client; /* NULL until it gets a map */
     struct sherd_backend *backend;
@@ -61,7 +64,7 @@ bool sherd_worker_drop_cached(struct sherd_worker *w);
 /* The namespace's back end, or NULL with a reason. */
 struct sherd_backend *sherd_worker_backend(struct sherd_worker *w);
 
-/* Counts and explains a call of the back end that has failed. Returns its outcome. */
+/* Counts, logs and explains a call of the back end that has failed. Returns its outcome. */
 enum sherd_outcome sherd_worker_fail(struct sherd_worker *w, const struct sherd_backend_result *r);
 
 /* The version of a value that the cache has no space for. It is the same for the same bytes, so a

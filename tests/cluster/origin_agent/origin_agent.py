@@ -16,7 +16,7 @@ pool = ThreadPoolExecutor(16)
 
 
 class Origin(http.server.BaseHTTPRequestHandler):
-    """A GET reads its value at once, but answers only when `is_open` is set."""
+    """The first GET of a key reads its value at once, but answers only when `is_open` is set."""
 
     def answer(self, code, body=b""):
         self.send_response(code)
@@ -26,8 +26,10 @@ class Origin(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         value = values.get(self.path[1:])
+        is_first = self.path[1:] not in gets
         gets.append(self.path[1:])
-        is_open.wait()
+        if is_first:
+            is_open.wait()
         if is_down.is_set():
             return self.answer(503)
         return self.answer(404) if value is None else self.answer(200, value)
@@ -85,7 +87,7 @@ def counter(name):
             return item[name]
         return sum(map(total, item.values()))
 
-    return total(json.loads(sherd("stats", "--json")))
+    return total(json.loads(run("status", "--json").stdout))
 
 
 def nodes(verb, *numbers):
@@ -96,9 +98,8 @@ def nodes(verb, *numbers):
 def during_fetch(ns, key, *command):
     """Runs the command while the origin holds back its answer to a get. Returns that get."""
     is_open.clear()
-    before = gets.count(key)
     get = pool.submit(run, "-n", ns, "get", key, "--timeout", "30s")
-    until(lambda: gets.count(key) > before)
+    until(lambda: key in gets)
     on(ns, *command)
     is_open.set()
     return get.result()
@@ -129,7 +130,7 @@ def races():
 def through():
     create("t", "through")
     values.update(count=b"40", taken=b"x", large=os.urandom(9 << 20))
-    on("t", "add", "taken", "y", code=REFUSED)
+    on("t", "cas", "taken", "none", "y", code=REFUSED)
     for done in [pool.submit(on, "t", "incr", "count") for _ in range(12)]:
         done.result()
     assert [value for key, value in puts] == [b"%d" % n for n in range(41, 53)], puts
@@ -161,6 +162,7 @@ def through():
 def behind():
     create("b", "behind", "--tier", "disk")
     values["gone"] = b"old"
+    assert on("b", "get", "gone") == b"old"
     wanted = {f"k{n}": b"v%d" % n for n in range(20)}
     is_down.set()
     for key, value in wanted.items():
@@ -174,7 +176,7 @@ def behind():
     until(lambda: run("-n", "b", "get", "k1").stdout == b"v1")
     assert on("b", "get", "k0") == b"v0"  # it has expired from the cache, but not from the journal
     on("b", "get", "gone", code=NOT_FOUND)
-    assert not gets and values == {"gone": b"old"}
+    assert gets == ["gone"] and values == {"gone": b"old"}
 
     # The others take over from an agent that stays down.
     nodes("kill", 1)
