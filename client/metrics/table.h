@@ -93,6 +93,16 @@
       "How often this server has seen a new keeper take over. Only candidates see that.") \
     X(LEASE_REACHABLE, gauge, "sherd_lease_reachable", "backend", \
       "1 if this server can use the keeper's lease and state. Absent unless it is a candidate.") \
+    X(ORIGIN_FETCHES, counter, "sherd_origin_fetches_total", "", \
+      "Reads of an origin by this node.") \
+    X(ORIGIN_JOINED, counter, "sherd_origin_joined_total", "", \
+      "Misses that have shared the fetch of another.") \
+    X(ORIGIN_WRITES, counter, "sherd_origin_writes_total", "", \
+      "Puts and deletes that an origin has taken from this node.") \
+    X(ORIGIN_FAILURES, counter, "sherd_origin_failures_total", "", \
+      "Calls of an origin that have failed.") \
+    X(ORIGIN_UNWRITTEN, gauge, "sherd_origin_unwritten_keys", "", \
+      "Keys that this node has queued for writing to their origin.") \
     X(NODE_BUSY, gauge, "sherd_node_busy_ratio", "", \
       "How busy this node was in the last second, from 0 to 1.") \
     X(NODE_FULL, gauge, "sherd_node_full_ratio", "", \
