@@ -180,8 +180,11 @@ int sherd_dumper_flush(struct sherd_dumper *d)
 int sherd_dumper_add(struct sherd_dumper *d, uint32_t ns, struct sherd_bytes key, uint64_t size)
 {
     if (place_of(d, ns) == d->ns_count) return -EPROTO;
-    d->reads[d->count++] =
-        (struct sherd_op){.kind = SHERD_OP_GET, .ns = ns, .key = key, .skip_origin = true};
+    d->reads[d->count++] = (struct sherd_op){.kind = SHERD_OP_GET,
+                                             .near_use = SHERD_NEAR_BYPASS,
+                                             .ns = ns,
+                                             .key = key,
+                                             .skip_origin = true};
     d->bytes += MIN(size, SHERD_VALUE_MAX);
     return d->count == SHERD_DUMPER_KEYS || d->bytes >= BATCH_BYTES ? sherd_dumper_flush(d) : 0;
 }
