@@ -239,6 +239,16 @@ static int choose_pool(const struct cli *cli, struct sherd_ns *ns)
     return cli_fail(cli, CLI_USAGE, "--pool must be the name of a pool, not '%.60s'", name);
 }
 
+/* Drops trailing blanks, and puts the scheme in lower case. "none" becomes empty. */
+static void tidy_url(char *url, size_t size)
+{
+    while (size > 0 && strchr(" \t\r\n", url[size - 1]))
+        url[--size] = '\0';
+    for (char *at = url; *at != '\0' && *at != ':'; at++)
+        if (*at >= 'A' && *at <= 'Z') *at += 'a' - 'A';
+    if (strcmp(url, "none") == 0) url[0] = '\0';
+}
+
 /* The URL is not repeated in a report, as it may contain a password. 0, or an exit code. */
 static int take_url(const struct cli *cli, char url[SHERD_NS_ORIGIN_SIZE])
 {
@@ -246,11 +256,7 @@ static int take_url(const struct cli *cli, char url[SHERD_NS_ORIGIN_SIZE])
 
     if (size >= SHERD_NS_ORIGIN_SIZE)
         return cli_fail(cli, CLI_USAGE, "--origin has %d bytes at most", SHERD_NS_ORIGIN_SIZE - 1);
-    while (size > 0 && isspace((unsigned char)url[size - 1]))
-        url[--size] = '\0';
-    for (char *at = url; isalnum((unsigned char)*at); at++)
-        *at = (char)tolower((unsigned char)*at);
-    if (strcmp(url, "none") == 0) url[0] = '\0';
+    tidy_url(url, size);
 
     struct sherd_origin_url parsed;
     const char *fault = url[0] != '\0' ? sherd_origin_url_parse(url, &parsed) : NULL;
