@@ -79,6 +79,13 @@ struct sherd_near_entry *sherd_near_table_find(const struct sherd_near_table *t,
     return NULL;
 }
 
+static void give_second_chance(struct sherd_near_table *t, struct sherd_near_entry *e)
+{
+    e->is_used = false;
+    TAILQ_REMOVE(&t->queue, e, link);
+    TAILQ_INSERT_TAIL(&t->queue, e, link);
+}
+
 /* Evicts entries other than `kept`, which may be NULL, until `more` bytes fit. */
 static bool make_space(struct sherd_near_table *t, uint64_t more,
                        const struct sherd_near_entry *kept)
@@ -86,13 +93,10 @@ static bool make_space(struct sherd_near_table *t, uint64_t more,
     while (t->bytes + more > t->bytes_max && t->count > (kept != NULL)) {
         struct sherd_near_entry *e = TAILQ_FIRST(&t->queue);
 
-        if (e != kept && !e->is_used) {
+        if (e == kept || e->is_used)
+            give_second_chance(t, e);
+        else
             sherd_near_table_remove(t, e);
-            continue;
-        }
-        e->is_used = false;
-        TAILQ_REMOVE(&t->queue, e, link);
-        TAILQ_INSERT_TAIL(&t->queue, e, link);
     }
     return t->bytes + more <= t->bytes_max;
 }
@@ -104,7 +108,7 @@ struct sherd_near_entry *sherd_near_table_add(struct sherd_near_table *t, struct
     if (t->count >= t->bucket_count && make_space(t, t->bucket_count * BUCKET_BYTES, NULL))
         resize(t, 2 * t->bucket_count);
 
-    struct sherd_near_entry *e = make_space(t, cost_of(size), NULL) ? malloc(size) : NULL;
+    struct sherd_near_entry *e = make_space(t, size + ALLOCATION_BYTES, NULL) ? malloc(size) : NULL;
 
     if (!e) return NULL;
     *e = (struct sherd_near_entry){
