@@ -64,6 +64,19 @@ node start 0
 has fruit plum
 until_it_prints memory+disk sherd -n warm where fruit
 
+echo '== a full cache in memory makes way for the share'
+expect 0 sherd ns create fast --kind cache --tier memory --code 1+0
+fill_cache fast "$work/files"
+grows() {
+    sherd -n warm verify "$work/files" &&
+        holds 'hot["bytes"] > 12 << 20 and hot["bytes"] + stats["store"]["memory"]["bytes"] < 36 << 20'
+}
+until_it_works grows
+cat "$err"
+expect 0 sherd -n fast set still works
+expect 0 sherd ns drop fast
+expect 0 sherd ns set warm --hot 50% # so that the next value needs to displace nothing
+
 echo '== the scrub reads the disk, and not the copy'
 printf 'MARKMARK%01000000d' 0 >"$work/marked"
 expect 0 sherd -n warm set marked --file "$work/marked"
