@@ -108,6 +108,24 @@ prints UNSUPPORTED
 expect 0 http ""
 prints '"evict": "lfu"'
 
+echo "== more than a cache holds"
+mkdir "$origins/many"
+for number in $(seq 12); do head -c 500000 /dev/urandom >"$origins/many/$number"; done
+expect 0 sherd ns create many --kind cache --quota 2MiB --origin "file://$origins/many"
+for number in $(seq 12) $(seq 12); do
+    expect 0 sherd -n many get "$number" --timeout 30s
+    cmp "$out" "$origins/many/$number" || fail "value $number differs"
+done
+
+echo "== a server that is down"
+node kill 1
+for number in $(seq 12); do
+    printf %s "$number" >"$origins/none/late$number"
+    expect 0 sherd -n none get "late$number" --timeout 30s
+    is "$number"
+done
+node start 1
+
 echo "== an origin that is down"
 down=http://127.0.0.1:$((base_port + 19))/ # a port of this test on which nothing listens
 expect 0 sherd ns create down --origin "$down" --write behind
