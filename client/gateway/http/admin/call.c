@@ -9,6 +9,18 @@ static void run_work(struct http_helper *h, struct sherd_client *client)
     call->outcome = call->work(call, client);
 }
 
+static void fail(const struct http_call *call)
+{
+    struct http_problem problem;
+
+    if (!call->why) {
+        http_fail_outcome(call->request, call->outcome);
+        return;
+    }
+    http_problem_set(&problem, call->outcome, "%s", call->why);
+    http_fail_problem(call->request, &problem);
+}
+
 static void on_news(struct http_helper *h, bool has_ended)
 {
     struct http_call *call = (struct http_call *)h;
@@ -19,7 +31,7 @@ static void on_news(struct http_helper *h, bool has_ended)
         http_reply_json(call->request, MHD_HTTP_OK, call->json);
     } else {
         json_decref(call->json);
-        http_fail_outcome(call->request, call->outcome);
+        fail(call);
     }
 }
 

@@ -18,6 +18,7 @@ struct http_call {
     uint32_t timeout_ms; /* of the client; 0: the gateway's */
     enum sherd_outcome outcome;
     json_t *json;
+    const char *why; /* `work` may set it, as the message of the error */
 };
 
 /* For a handler's `run`, which has set `work`. It leads to a reply. */
