@@ -19,6 +19,8 @@ ITEM = {"key": "KEY", "value": "v"}
 TABLE = {
     "getValue": [("GET", KEYS + "KEY", None, READERS)],
     "headValue": [("HEAD", KEYS + "KEY", None, READERS)],
+    "getWhere": [("GET", NS + "/where/KEY", None, READERS)],
+    "getAlloc": [("GET", NS + "/alloc/KEY", None, READERS)],
     "putValue": [("PUT", KEYS + "KEY", "v", WRITERS)],
     "deleteValue": [("DELETE", KEYS + "KEY", None, WRITERS)],
     "listKeys": [("GET", NS + "/keys?prefix=KEY", None, READERS)],
