@@ -57,8 +57,8 @@ static void make_trace(const struct bench_options *o, struct trace *t)
     for (uint64_t key = 0; key < o->records; key++)
         t->keys[partition_of(key, seed)] += 1 / (double)o->records;
     for (uint64_t i = 0; i < o->operations; i++) {
-        uint64_t key =
-            o->zipf ? bench_zipf_next(&zipf, &random) : bench_random_next(&random) % o->records;
+        uint64_t key = o->zipf ? bench_zipf_next(&zipf, &random)
+                               : (uint64_t)(bench_random_share(&random) * (double)o->records);
 
         t->requests[partition_of(key, seed)] += 1 / (double)o->operations;
     }
@@ -166,14 +166,15 @@ static int run(const struct bench_options *o)
     if (!o->json)
         puts("scenario policy        busiest  max/mean  fullest  max/mean  slots  moves last move");
     for (enum scenario scenario = EVEN; scenario < SCENARIOS; scenario++) {
-        for (uint8_t policy = 0; policy < SHERD_POLICIES; policy++) {
+        for (unsigned policy = 0; policy < SHERD_POLICIES; policy++) {
             struct simulation s = {.trace = &trace,
                                    .scenario = scenario,
                                    .odd_node = (uint16_t)o->node,
                                    .model = model_new()};
 
-            play(&s, policy, (uint16_t)nodes, o->duration_ms != 0 ? o->duration_ms : DURATION_MS);
-            print_result(&s, policy, o->json);
+            play(&s, (uint8_t)policy, (uint16_t)nodes,
+                 o->duration_ms != 0 ? o->duration_ms : DURATION_MS);
+            print_result(&s, (uint8_t)policy, o->json);
             model_free(s.model);
         }
     }

@@ -26,7 +26,7 @@ static uint64_t mean(struct span s, const char *name)
 
     for (size_t i = s.first; i < s.first + s.count; i++)
         sum += number(json_array_get(s.samples, i), name);
-    return (sum + s.count / 2) / s.count;
+    return s.count != 0 ? (sum + s.count / 2) / s.count : 0;
 }
 
 static void print_pair(struct span s, const char *first, const char *second, int width)
