@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 SHERD, BENCH, CLUSTER = sys.argv[1:]
-RATE, PATIENCE_S = 500, 60
+RATE, PATIENCE_S = 1000, 60
 CPUS = sorted(os.sched_getaffinity(0))
 
 
