@@ -414,7 +414,8 @@ static void on_read(struct sherd_op *op)
 static bool may_be_stale(const struct gateway_batch *b)
 {
     for (size_t j = 0; j < b->job_count; j++)
-        if (!b->jobs[j]->may_be_stale) return false;
+        if (!b->jobs[j]->may_be_stale || b->jobs[j]->keys[0].need != GATEWAY_NEED_VALUE)
+            return false;
     return b->slot_count == 1;
 }
 
