@@ -130,9 +130,9 @@ void sherd_origin_requests_fini(struct sherd_origin_requests *q)
 
 void sherd_origin_requests_report(const struct sherd_origin_requests *q, json_t *stats)
 {
-    if (!q || !q->agent) return;
-
-    const struct sherd_origin_counters *counters = sherd_agent_counters(q->agent);
+    static const struct sherd_origin_counters none;
+    const struct sherd_origin_counters *counters =
+        q && q->agent ? sherd_agent_counters(q->agent) : &none;
     json_t *out = json_object();
 
 #define X(name) \

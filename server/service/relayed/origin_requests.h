@@ -39,7 +39,7 @@ void sherd_origin_requests_serve(struct sherd_origin_requests *q, const struct s
  * may have used the router. */
 bool sherd_origin_requests_step(struct sherd_origin_requests *q);
 
-/* Sets "origin" in a node's statistics, if it has an agent. */
+/* Sets "origin" in a node's statistics. `q` may be NULL. */
 void sherd_origin_requests_report(const struct sherd_origin_requests *q, json_t *stats);
 
 #endif

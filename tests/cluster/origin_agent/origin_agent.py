@@ -187,8 +187,45 @@ def behind():
     assert all(value != b"first" for key, value in puts)
 
 
-def full():
-    create("f", "behind", "--tier", "disk", "--quota", "6MiB")
+def crash():
+    """Agents are killed in the middle of writes. No increment is lost or made twice."""
+    create("through", "through")
+    create("behind", "behind", "--tier", "disk")
+    is_over = threading.Event()
+
+    def count(ns, key):
+        done = []
+        while not is_over.is_set():
+            done.append(run("-n", ns, "incr", key, "--timeout", "2s"))
+        return done
+
+    def await_progress():
+        before = len(puts)
+        until(lambda: len(puts) > before + 40)
+
+    keys = [(ns, f"{ns}{n}") for ns in ("through", "behind") for n in range(3)]
+    counters = {key: [pool.submit(count, *key) for _ in range(2)] for key in keys}
+    try:
+        for node in range(3):
+            await_progress()
+            nodes("kill", node)
+            await_progress()
+            nodes("start", node)
+    finally:
+        is_over.set()
+    for (ns, key), results in counters.items():
+        done = [one for result in results for one in result.result()]
+        numbers = [int(one.stdout) for one in done if one.returncode == 0]
+        uncertain = sum(one.returncode == UNCERTAIN for one in done)
+        last = int(on(ns, "incr", key))
+        assert len(set(numbers)) == len(numbers) < last <= len(numbers) + uncertain + 1, key
+        until(lambda key=key, last=last: values.get(key) == b"%d" % last)
+        written = [int(value) for name, value in puts if name == key]
+        assert written == sorted(written), (key, written)
+
+
+def fill(*options):
+    create("f", "behind", "--tier", "disk", *options)
     is_down.set()
     wanted = {}
     while True:
@@ -197,7 +234,7 @@ def full():
         if done.returncode != 0:
             break
         wanted[key] = value
-        assert len(wanted) < 40, "the quota is never reached"
+        assert len(wanted) < 600, "the limit is never reached"
     assert done.returncode == REFUSED and b"room" in done.stderr, done
     assert len(wanted) >= 12, len(wanted)
     for name, got in zip(wanted, pool.map(lambda name: on("f", "get", name), wanted)):
@@ -214,6 +251,7 @@ server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Origin)
 URL = f"http://127.0.0.1:{server.server_port}/"
 threading.Thread(target=server.serve_forever, daemon=True).start()
 try:
-    {"races": races, "through": through, "behind": behind, "full": full}[PART]()
+    {"races": races, "through": through, "behind": behind, "crash": crash,
+     "quota": lambda: fill("--quota", "6MiB"), "disk": fill}[PART]()
 finally:
     is_open.set()

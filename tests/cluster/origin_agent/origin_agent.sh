@@ -3,7 +3,11 @@
 # shellcheck source=tests/cluster/harness/lib.sh
 . tests/cluster/harness/lib.sh
 
-cluster_up --nodes 3 --code 2+1 --store disk
+case $1 in
+disk) cluster_up --nodes 3 --code 2+1 --store disk --max-disk 32MiB ;;
+through) cluster_up --nodes 3 --code 2+1 --store disk --secure ;;
+*) cluster_up --nodes 3 --code 2+1 --store disk ;;
+esac
 ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 \
     python3 -B tests/cluster/origin_agent/origin_agent.py "$sherd" "$cluster" "$1" ||
     fail "$1: $(tail -n 5 "$cluster"/node-*.log)"
