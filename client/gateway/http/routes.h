@@ -14,6 +14,8 @@ extern const struct http_handler http_get_where, http_get_alloc;    /* admin/whe
 extern const struct http_handler http_get_context;                  /* admin/context.c */
 extern const struct http_handler http_get_namespaces;               /* admin/namespaces.c */
 extern const struct http_handler http_refresh;                      /* admin/origin.c */
+/* admin/pools.c */
+extern const struct http_handler http_get_pools, http_create_pool, http_set_pool, http_remove_pool;
 /* operations.c */
 extern const struct http_handler http_batch_get, http_batch_put, http_transact;
 extern const struct http_handler http_cache_get, http_cache_set;
