@@ -44,6 +44,8 @@ if(SHERD_PROGRAMS)
   pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET GLOBAL cjose)
   pkg_check_modules(CURL REQUIRED IMPORTED_TARGET GLOBAL libcurl)
   pkg_check_modules(HIREDIS REQUIRED IMPORTED_TARGET GLOBAL hiredis) # for origins
+  # Its -D_FILE_OFFSET_BITS=64 would rename preadv() and others, which tests wrap to inject faults.
+  set_property(TARGET PkgConfig::HIREDIS PROPERTY INTERFACE_COMPILE_OPTIONS "")
   pkg_check_modules(MD REQUIRED IMPORTED_TARGET GLOBAL libmd) # SHA-256
   pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET GLOBAL libsystemd) # readiness
 endif()
