@@ -94,6 +94,11 @@ static void call_worker(struct sherd_agent *a)
     }
 }
 
+static void move_jobs(struct sherd_origin_jobs *to, struct sherd_origin_jobs *from)
+{
+    TAILQ_CONCAT(to, from, link);
+}
+
 static void dequeue(struct sherd_agent *a, struct sherd_origin_job *job)
 {
     TAILQ_REMOVE(&a->waiting, job, link);
@@ -240,7 +245,7 @@ static void serve(struct thread *t, struct sherd_origin_job *job)
     t->job = NULL;
     if (is_unsettled) add_to_backlog(a, &job->key);
     TAILQ_INSERT_TAIL(&a->ended, job, link);
-    TAILQ_CONCAT(&a->ended, &t->joined, link);
+    move_jobs(&a->ended, &t->joined);
     atomic_store(&a->has_ended, true);
     eventfd_write(a->notice, 1);
 }
@@ -410,7 +415,7 @@ void sherd_agent_stop(struct sherd_agent *a, struct sherd_origin_jobs *ended)
     for (size_t i = 0; i < a->thread_count; i++)
         pthread_join(a->threads[i].id, NULL);
     end_waiting(a, UINT64_MAX, SHERD_NO_QUORUM);
-    TAILQ_CONCAT(ended, &a->ended, link);
+    move_jobs(ended, &a->ended);
     free_agent(a);
 }
 
@@ -457,7 +462,7 @@ void sherd_agent_take(struct sherd_agent *a, uint64_t now_us, struct sherd_origi
         if (a->backlog.count > a->backlog.taken || !TAILQ_EMPTY(&a->waiting)) call_worker(a);
     }
     atomic_store(&a->has_ended, false);
-    TAILQ_CONCAT(ended, &a->ended, link);
+    move_jobs(ended, &a->ended);
     pthread_mutex_unlock(&a->mutex);
 }
 

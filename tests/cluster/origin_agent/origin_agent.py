@@ -1,4 +1,5 @@
 """origin_agent.py SHERD CLUSTER PART: the agents, against an HTTP origin that can stall and fail."""
+import contextlib
 import http.server
 import json
 import os
@@ -21,8 +22,9 @@ class Origin(http.server.BaseHTTPRequestHandler):
     def answer(self, code, body=b""):
         self.send_response(code)
         self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
+        with contextlib.suppress(ConnectionError):  # the agent may have been killed
+            self.end_headers()
+            self.wfile.write(body)
 
     def do_GET(self):
         value = values.get(self.path[1:])
@@ -36,7 +38,7 @@ class Origin(http.server.BaseHTTPRequestHandler):
 
     def do_PUT(self):
         value = self.rfile.read(int(self.headers["Content-Length"]))
-        if is_down.is_set():
+        if is_down.is_set() or len(value) < int(self.headers["Content-Length"]):
             return self.answer(503)
         values[self.path[1:]] = value
         puts.append((self.path[1:], value))
