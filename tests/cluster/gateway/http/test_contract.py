@@ -12,6 +12,9 @@ class Contract(Case):
     def test_a_gateway_reports_its_health(self):
         self.assertEqual(self.ok("GET", "/health").body, b"")
 
+    def test_a_gateway_reports_the_context_of_the_nodes(self):
+        self.assertTrue(self.ok("GET", "/context").json["nodes"])
+
     def test_a_namespace_shows_its_origin_and_refreshes_a_key(self):
         folder = pathlib.Path(os.environ["HTTP_ORIGIN"])
         path = "/v1/namespaces/fetched"
