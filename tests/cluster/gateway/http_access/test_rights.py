@@ -41,6 +41,9 @@ TABLE = {
     "commitTransaction": [("POST", "/transaction/commit?transaction_id=ID", None, READERS | TENANT)],
     "rollbackTransaction": [
         ("POST", "/transaction/rollback?transaction_id=ID", None, READERS | TENANT)],
+    "refresh": [("POST", "/v1/namespaces/fetched/refresh/page", None, WRITERS)],
+    "getRules": [("GET", NS + "/rules", None, READERS | TENANT)],
+    "getNamespaces": [("GET", "/v1/namespaces", None, ADMINS)],
     "getStats": [("GET", "/stats", None, USERS)],
     "getNodes": [("GET", "/nodes", None, ADMINS)],
     "getContext": [("GET", "/context?last=60", None, USERS)],
