@@ -26,4 +26,4 @@ export HTTP_GATEWAY="$gateway" HTTP_SHERD="$sherd" HTTP_CLUSTER="$cluster"
 cd tests/cluster/gateway/http || exit 2
 # The last of them stops nodes.
 /usr/bin/python3 -m unittest test_values test_json test_limits test_changes test_where \
-    test_contract test_outage || fail "the Python tests"
+    test_pools test_contract test_outage || fail "the Python tests"
