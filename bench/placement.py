@@ -129,7 +129,8 @@ def crowded(c):
         for node in range(NODES):
             c.pin(node, cpus[-1:] if node == ODD else cpus[:-1])
         for _ in range(c.options.spinners):
-            spinner = stack.enter_context(background("sh", "-c", "while :; do :; done"))
+            # Linux may share a processor out by session, and each server has one of its own.
+            spinner = stack.enter_context(background("setsid", "sh", "-c", "while :; do :; done"))
             os.sched_setaffinity(spinner.pid, cpus[-1:])
         yield
 

@@ -1,5 +1,7 @@
 #include "server/context/host.h"
 
+#include <dirent.h>
+#include <limits.h>
 #include <sched.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -41,6 +43,26 @@ static void read_cpus(struct sherd_host *h, struct sherd_host_reading *out)
     read_file(h, "proc/thread-self/schedstat");
     out->thread_run_ns = sherd_kernel_file_number(h->text, 0);
     out->thread_wait_ns = sherd_kernel_file_number(h->text, 1);
+}
+
+static void read_io_threads(struct sherd_host *h, struct sherd_host_reading *out)
+{
+    static const char io_name[] = "ZMQbg/IO";
+    char path[PATH_MAX];
+    DIR *threads;
+
+    snprintf(path, sizeof(path), "%s/proc/self/task", h->root);
+    threads = opendir(path);
+    if (!threads) return;
+    for (const struct dirent *e = readdir(threads); e; e = readdir(threads)) {
+        snprintf(path, sizeof(path), "proc/self/task/%s/comm", e->d_name);
+        if (e->d_name[0] == '.' || strncmp(read_file(h, path), io_name, strlen(io_name)) != 0)
+            continue;
+        snprintf(path, sizeof(path), "proc/self/task/%s/schedstat", e->d_name);
+        out->io_run_ns += sherd_kernel_file_number(read_file(h, path), 0);
+        out->io_wait_ns += sherd_kernel_file_number(h->text, 1);
+    }
+    closedir(threads);
 }
 
 static void read_memory(struct sherd_host *h, struct sherd_host_reading *out)
@@ -87,6 +109,7 @@ void sherd_host_read(struct sherd_host *h, struct sherd_host_reading *out)
 {
     *out = (struct sherd_host_reading){0};
     read_cpus(h, out);
+    read_io_threads(h, out);
     read_memory(h, out);
     read_disk(h, out);
     read_network(h, out);

@@ -9,7 +9,8 @@ struct sherd_host_reading {
     uint64_t cpus;                      /* on which the thread may run */
     uint64_t cpu_ticks, cpu_idle_ticks; /* of those, so far */
     struct sherd_cgroup_use group_cpu;
-    uint64_t thread_run_ns, thread_wait_ns;         /* on a processor, and in the queue for one */
+    uint64_t thread_run_ns, thread_wait_ns; /* on a processor, and in the queue for one */
+    uint64_t io_run_ns, io_wait_ns; /* likewise, of the threads of ZeroMQ that carry messages */
     uint64_t memory_used_bytes, memory_total_bytes; /* of the control group, if that has less */
     uint64_t disk_used_bytes, disk_total_bytes;     /* of the file system */
     uint64_t disk_read_bytes, disk_written_bytes, disk_busy_ms; /* of its device, so far */

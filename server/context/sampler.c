@@ -35,7 +35,10 @@ static double busy_share(const struct sherd_reading *before, const struct sherd_
     double wait_us = GROWTH(host.thread_wait_ns) / 1000;
     double demand_us = GROWTH(host.thread_run_ns) / 1000 + wait_us;
     double occupied = share(MAX(GROWTH(service.turns_us), demand_us), GROWTH(service.now_us));
-    double starved = share(wait_us, demand_us) * cpu_share(before, after);
+    double io_wait_us = GROWTH(host.io_wait_ns) / 1000;
+    double io_demand_us = GROWTH(host.io_run_ns) / 1000 + io_wait_us;
+    double starved =
+        share(wait_us + io_wait_us, demand_us + io_demand_us) * cpu_share(before, after);
 
     return MAX(occupied, starved);
 }

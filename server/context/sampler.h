@@ -3,7 +3,8 @@
  * A node is as busy as the highest of three shares:
  *   - of the time, that its service spent in turns, which includes waiting for the disk;
  *   - of the time, that the service's thread ran or waited for a processor;
- *   - of that thread's demand, that it spent waiting, times the use of its processors.
+ *   - of the demand of that thread and of ZeroMQ's, which a message wakes first, that they spent
+ *     waiting, times the use of their processors.
  * The third does not fall when clients turn away, so a node that other programs starve stays busy
  * for as long as they run. */
 #ifndef SHERD_SERVER_CONTEXT_SAMPLER_H

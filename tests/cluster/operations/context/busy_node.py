@@ -15,7 +15,8 @@ CPUS = sorted(os.sched_getaffinity(0))
 
 @contextlib.contextmanager
 def background(*words):
-    with subprocess.Popen(words, stdout=subprocess.DEVNULL) as process:
+    """In a session of its own, like a server, since Linux may share processors by session."""
+    with subprocess.Popen(words, stdout=subprocess.DEVNULL, start_new_session=True) as process:
         try:
             yield process
         finally:

@@ -103,12 +103,17 @@ static void the_host_is_read_within_its_group(void **state)
     put("proc/self/net/dev", "Inter-| Receive\n face |bytes\n    lo: 999 1 0 0 0 0 0 0 999 1\n"
                              "  eth0: 10 1 0 0 0 0 0 0 20 1\n  eth1:5 1 0 0 0 0 0 0 7 1\n");
     put("proc/thread-self/schedstat", "11 22 3\n");
+    put("proc/self/task/7/comm", "ZMQbg/IO/0\n");
+    put("proc/self/task/7/schedstat", "5 6 1\n");
+    put("proc/self/task/8/comm", "other\n");
+    put("proc/self/task/8/schedstat", "50 60 1\n");
     sherd_host_read(&context->host, &r);
     assert_int_equal(r.memory_used_bytes, 40 << 10);
     assert_int_equal(r.memory_total_bytes, 100 << 10);
     assert_int_equal(r.network_in_bytes, 15);
     assert_int_equal(r.network_out_bytes, 27);
     assert_int_equal(r.thread_wait_ns, 22);
+    assert_int_equal(r.io_wait_ns, 6);
     put("proc/self/cgroup", "0::/\n");
     put("sys/fs/cgroup/memory.max", "9000\n");
     put("sys/fs/cgroup/memory.current", "5000\n");
