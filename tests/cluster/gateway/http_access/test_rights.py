@@ -47,6 +47,12 @@ TABLE = {
     "getStats": [("GET", "/stats", None, USERS)],
     "getNodes": [("GET", "/nodes", None, ADMINS)],
     "getContext": [("GET", "/context?last=60", None, USERS)],
+    "listPools": [("GET", "/pools", None, ADMINS)],
+    "getPool": [("GET", "/pools/default", None, ADMINS)],
+    # The keeper refuses these to the administrator too, since the gateway's own role is lower.
+    "createPool": [("PUT", "/pools/a", {"nodes": "0"}, set())],
+    "setPool": [("PATCH", "/pools/default", {"policy": "random"}, set())],
+    "removePool": [("DELETE", "/pools/a", None, set())],
     "getHealth": [("GET", "/health", None, ANYBODY)],
     "getOpenApi": [("GET", "/openapi.json", None, ANYBODY)],
 }
