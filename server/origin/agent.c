@@ -96,7 +96,12 @@ static void call_worker(struct sherd_agent *a)
 
 static void move_jobs(struct sherd_origin_jobs *to, struct sherd_origin_jobs *from)
 {
-    TAILQ_CONCAT(to, from, link);
+    struct sherd_origin_job *job;
+
+    while ((job = TAILQ_FIRST(from)) != NULL) {
+        TAILQ_REMOVE(from, job, link);
+        TAILQ_INSERT_TAIL(to, job, link);
+    }
 }
 
 static void dequeue(struct sherd_agent *a, struct sherd_origin_job *job)
