@@ -56,9 +56,9 @@ int sherd_pool_change_decode(struct sherd_bytes in, struct sherd_pool_change *ou
 struct sherd_pool_verdict sherd_pool_change_judge(const struct sherd_pool_change *change,
                                                   const struct sherd_membership *m);
 
-/* Carries out an accepted change for the `pool` of its verdict. All later decisions follow it, and
- * the next map has it. */
-void sherd_pool_change_apply(const struct sherd_pool_change *change, uint8_t pool,
+/* Carries out an accepted change for the pool `id` of its verdict. All later decisions follow it,
+ * and the next map has it. */
+void sherd_pool_change_apply(const struct sherd_pool_change *change, uint8_t id,
                              struct sherd_membership *m);
 
 #endif

@@ -85,13 +85,13 @@ static enum sherd_pool_refusal ask(struct model *m, struct sherd_pool_change wan
 static void every_policy_keeps_zones_apart_and_begins_at_rest(void **state)
 {
     (void)state;
-    for (uint8_t policy = 0; policy < SHERD_POLICIES; policy++) {
+    for (uint8_t policy = 0; policy < (uint8_t)SHERD_POLICIES; policy++) {
         struct model *m = cluster_of(policy, 3);
         uint32_t play = policy == SHERD_POLICY_RANDOM ? EVEN / 4 + 1 : 1;
 
         assert_zones_apart(m->map);
         assert_int_equal(model_settle(m, BATCH), 0);
-        for (uint16_t i = 0; i < NODES; i++)
+        for (uint16_t i = 0; i < (uint16_t)NODES; i++)
             assert_in_range(slots_of(m, i), EVEN - play, EVEN + play);
         model_free(m);
     }
@@ -100,7 +100,7 @@ static void every_policy_keeps_zones_apart_and_begins_at_rest(void **state)
 static void slots_follow_the_nodes_of_their_pool(void **state)
 {
     (void)state;
-    for (uint8_t policy = 0; policy < SHERD_POLICIES; policy++) {
+    for (uint8_t policy = 0; policy < (uint8_t)SHERD_POLICIES; policy++) {
         struct model *m = cluster_of(SHERD_POLICY_RENDEZVOUS, 3);
         struct sherd_pool_change create = change_of(SHERD_POOL_CREATE, "fast", 0x3f);
 
@@ -124,7 +124,7 @@ static void spares_come_from_the_pool_and_by_the_policy(void **state)
     static const uint16_t taken[] = {0, SHERD_NO_NODE, 1};
 
     (void)state;
-    for (uint8_t policy = 0; policy < SHERD_POLICIES; policy++) {
+    for (uint8_t policy = 0; policy < (uint8_t)SHERD_POLICIES; policy++) {
         struct model *m = cluster_of(SHERD_POLICY_RENDEZVOUS, 0);
         struct sherd_candidates from = {m->map, m->map->namespaces.list, m->usable, strains};
         unsigned chosen[NODES] = {0};
@@ -255,7 +255,7 @@ static unsigned run(struct model *m, struct weather w, unsigned seconds)
     for (unsigned s = 0; s < seconds; s++) {
         unsigned load = (w.period_s != 0 && s / w.period_s % 2 ? 0 : w.base) + w.own * slots / EVEN;
 
-        for (uint16_t i = 0; i < NODES; i++)
+        for (uint16_t i = 0; i < (uint16_t)NODES; i++)
             *(w.is_fill ? &strains[i].full_percent : &strains[i].busy_percent) =
                 (uint8_t)(i != HOT     ? w.others
                           : load < 100 ? load
