@@ -94,14 +94,18 @@ static void call_worker(struct sherd_agent *a)
     }
 }
 
+static void move_first(struct sherd_origin_jobs *to, struct sherd_origin_jobs *from)
+{
+    struct sherd_origin_job *job = TAILQ_FIRST(from);
+
+    TAILQ_REMOVE(from, job, link);
+    TAILQ_INSERT_TAIL(to, job, link);
+}
+
 static void move_jobs(struct sherd_origin_jobs *to, struct sherd_origin_jobs *from)
 {
-    struct sherd_origin_job *job;
-
-    while ((job = TAILQ_FIRST(from)) != NULL) {
-        TAILQ_REMOVE(from, job, link);
-        TAILQ_INSERT_TAIL(to, job, link);
-    }
+    while (!TAILQ_EMPTY(from))
+        move_first(to, from);
 }
 
 static void dequeue(struct sherd_agent *a, struct sherd_origin_job *job)
