@@ -76,7 +76,9 @@ class Cluster:
 
     def held_bytes(self):
         """What each node has of the trial's namespace."""
-        nodes = self.sherd("status", "--timeout", "10s")["nodes"]
+        program = self.options.build / "client/cli/sherd"
+        status = attempt(program, "status", "--dir", self.folder, "--json", "--timeout", "10s")
+        nodes = json.loads(status.stdout)["nodes"]  # also of a cluster that is not healthy
         return [next(ns["held_bytes"] for ns in node["stats"]["namespaces"] if ns["name"] == NAME)
                 for node in nodes]
 
