@@ -113,7 +113,7 @@ def measure(c, shape, figure):
         "p99, ms": result["latency_us"]["p99"] / 1000,
         **{f"p99 of {kind}, ms": one["us"]["p99"] / 1000 for kind, one in result["kinds"].items()},
         "failed operations": result["failed"],
-        "writes that lack a shard": result["degraded"],
+        "writes that lack a shard": result["exposed"],
         f"shards on node {ODD}, %": 100 * held[ODD] / sum(held),
         f"{figure} of node {ODD}": use[ODD],
         f"{figure} of the others": statistics.mean(use[:ODD]),
