@@ -49,10 +49,9 @@ TABLE = {
     "getContext": [("GET", "/context?last=60", None, USERS)],
     "listPools": [("GET", "/pools", None, ADMINS)],
     "getPool": [("GET", "/pools/default", None, ADMINS)],
-    # The keeper refuses these to the administrator too, since the gateway's own role is lower.
-    "createPool": [("PUT", "/pools/a", {"nodes": "0"}, set())],
-    "setPool": [("PATCH", "/pools/default", {"policy": "random"}, set())],
-    "removePool": [("DELETE", "/pools/a", None, set())],
+    "createPool": [("PUT", "/pools/a", {"nodes": "0"}, ADMINS)],
+    "setPool": [("PATCH", "/pools/default", {"policy": "rendezvous"}, ADMINS)],
+    "removePool": [("DELETE", "/pools/a", None, ADMINS)],
     "getHealth": [("GET", "/health", None, ANYBODY)],
     "getOpenApi": [("GET", "/openapi.json", None, ANYBODY)],
 }
