@@ -701,7 +701,7 @@ enum {
 size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t capacity)
 {
     size_t size = REPORT_FIXED_BYTES + settings_bytes(&r->configured) +
-                  REPORT_SETS * ((r->partitions + 7u) / 8) + r->partitions;
+                  (size_t)REPORT_SETS * ((r->partitions + 7u) / 8) + r->partitions;
 
     SHERD_ASSERT(r->partitions <= SHERD_PARTITIONS);
     if (capacity < size) return 0;

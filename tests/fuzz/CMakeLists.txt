@@ -41,7 +41,8 @@ sherd_add_fuzz(keeper LINKS sherd_coord
 set(server ${PROJECT_SOURCE_DIR}/server)
 sherd_sources(lmdb_sources ${server}/store/lmdb ${server}/store/lmdb/format)
 sherd_add_fuzz(store RUNS 1000
-  SOURCES ${lmdb_sources} ${server}/common/directory.c ${PROJECT_SOURCE_DIR}/client/base/clock.c
+  SOURCES ${lmdb_sources} ${server}/common/directory.c ${server}/common/guest.c
+    ${PROJECT_SOURCE_DIR}/client/base/clock.c
   LINKS sherd_coord sherd_ecc PkgConfig::LMDB PkgConfig::ZMQ)
 sherd_add_fuzz(conf SOURCES ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c
   ${PROJECT_SOURCE_DIR}/client/base/conf_settings.c

@@ -5,8 +5,7 @@
 
 #include "client/engine/engine.h"
 #include "client/engine/listing.h"
-
-enum { FAKE_ENGINE_CLUSTER = 99 };
+#include "tests/support/fake_map.h"
 
 enum { FAKE_CALLS_MAX = 1024, FAKE_OPS_MAX = 512, FAKE_LISTED_MAX = 64 };
 
@@ -67,11 +66,5 @@ void fake_answer_kind(struct fake_call *call, uint8_t kind);
 unsigned fake_op_count(const struct sherd_engine *e);
 struct sherd_op *fake_op(struct sherd_engine *e, enum sherd_op_kind kind); /* it must be of this */
 void fake_finish(struct sherd_engine *e, enum sherd_outcome outcome);
-
-/* A live, clean map 2+1 in which partition i's slot s is held by node (i + s) % node_count;
- * malloc'ed. */
-struct sherd_map *fake_map(uint16_t partitions, uint16_t node_count);
-/* Its encoded form; *bytes is malloc'ed. */
-struct sherd_bytes fake_encode(const struct sherd_map *map, uint8_t **bytes);
 
 #endif

@@ -2,7 +2,8 @@
 sherd_add_support(sherd_fake_cluster support/fake_cluster.c support/client_fixture.c
   LINKS sherd_client_core PkgConfig::CMOCKA)
 # For the background thread's parts: an engine without a network.
-sherd_add_support(sherd_fake_engine support/fake_engine.c
+sherd_add_support(sherd_fake_map support/fake_map.c LINKS sherd_server_core PkgConfig::CMOCKA)
+sherd_add_support(sherd_fake_engine support/fake_engine.c support/fake_map.c
   ${PROJECT_SOURCE_DIR}/client/base/clock.c ${PROJECT_SOURCE_DIR}/client/base/log.c
   LINKS sherd_server_core PkgConfig::CMOCKA)
 sherd_add_support(sherd_store_model unit/server/store/store_model.c LINKS sherd_server_core PkgConfig::CMOCKA)

@@ -18,7 +18,7 @@ sherd_add_test(unit evict LINKS sherd_server_core)
 sherd_add_test(unit changes LINKS sherd_server_core)
 sherd_add_test(unit group_commit SOURCES unit/server/service/last_store.c LINKS sherd_server_core
   -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_router_receive,--wrap=sherd_store_memory_open)
-sherd_add_test(unit notes SOURCES unit/server/service/rig.c LINKS sherd_fake_engine PkgConfig::LMDB)
+sherd_add_test(unit notes SOURCES unit/server/service/rig.c LINKS sherd_fake_map PkgConfig::LMDB)
 foreach(name chunks compare heartbeat keeper_audit pass sealed sightings)
   sherd_add_test(unit ${name} LINKS sherd_fake_engine)
 endforeach()

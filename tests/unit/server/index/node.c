@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "server/service/ordered/ordered.h"
-#include "tests/support/fake_engine.h"
+#include "tests/support/fake_map.h"
 #include "tests/support/folder.h"
 
 enum { NODES = 3, LIFE = 77 };

@@ -18,7 +18,7 @@
 #include "coord/membership/newcomer.h"
 #include "server/node/rollback.h"
 #include "server/store/lmdb/lmdb.h"
-#include "tests/support/fake_engine.h"
+#include "tests/support/fake_map.h"
 #include "tests/support/folder.h"
 #include "tests/unit/server/service/rig.h"
 
