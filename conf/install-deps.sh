@@ -3,6 +3,7 @@
 #
 #   conf/install-deps.sh            installs what building needs and is missing
 #   conf/install-deps.sh --tests    the same, with what tests/run.sh needs besides
+#   conf/install-deps.sh --long     the same, with what tests/run.sh --long needs besides
 #   conf/install-deps.sh --demo     what building needs, and the clients that client/demo.sh runs
 #   conf/install-deps.sh --compare  what building needs, and what bench compares sherd with
 #   ... --check                     installs nothing; prints what is missing, exits 1 if anything is
@@ -23,8 +24,8 @@ tests="$tests $demo redis-server memcached nodejs node-redis python3
     python3-redis python3-django python3-django-redis python3-pymemcache python3-jsonschema
     openapi-specification openssl python3-jwt python3-cryptography tcpdump
     prometheus python3-yaml zsh man-db etcd-server etcd-client
-    awscli python3-boto3 rclone s3cmd restic nginx-light
-    python3-cffi python3-pip python3-setuptools python3-wheel python3-venv"
+    awscli python3-boto3 rclone s3cmd restic"
+long="nginx-light python3-cffi python3-pip python3-setuptools python3-wheel python3-venv"
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
 compare="$compare redis-tools libmemcached-tools wrk python3" # for bench/gateway.py
 
@@ -67,6 +68,7 @@ for option in "$@"; do
     case $option in
     --check) check=yes ;;
     --tests) packages="$packages $tests" ;;
+    --long) packages="$packages $tests $long" ;;
     --demo) packages="$packages $demo" ;;
     --compare) packages="$packages $compare" ;;
     --help | -h)

@@ -69,6 +69,7 @@ run_mutants() {
 run_default() { stage "build dev" build dev && run_tests dev "$@"; }
 
 run_long() {
+    stage "dependencies, long" conf/install-deps.sh --long || return
     run_default -C long
     if stage "build release" build release --target release_tests; then
         run_tests release -C long -L '^(lint|release)$'
