@@ -59,6 +59,7 @@ struct sherd_signals {
     _Atomic bool is_unwritable[SHERD_PARTITIONS];
 
     /* Set by both. */
+    _Atomic int failure; /* a negative errno, logged, after which the node cannot go on */
     _Atomic uint64_t full_until_ms; /* monotonic: a rebuild or repair lacks space */
     _Atomic uint64_t seen;          /* node_state.h; the service ignores it while it has repairs */
     /* Epoch and slot incarnation of a partition's last rebuild. The service saves them, and sets

@@ -177,6 +177,9 @@ static int open_stores(struct sherd_local_node *node, const struct sherd_conf *c
     if (sherd_rollback_check(&node->metadata, conf->state_dir) < 0) return -EPERM;
 
     bool has_image = sherd_image_load(&node->metadata, conf, credential, budget_bytes);
+    int failure = atomic_load(&node->metadata.signals->failure);
+
+    if (failure < 0) return failure;
     sherd_metadata_begin(&node->metadata, rc == 0);
     if (has_image) node->metadata.unsaved = true; /* without the image's id */
     for (uint16_t i = 0; i < node->partitions.count; i++) {

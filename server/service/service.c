@@ -775,6 +775,7 @@ int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
     for (;;) {
         int rc = sherd_rollback_check(&s->node.metadata, s->conf->state_dir);
 
+        if (rc >= 0) rc = atomic_load(&s->signals->failure);
         if (rc < 0) return rc;
         served = turn(s);
         if (served < 0) break;
