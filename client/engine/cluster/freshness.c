@@ -9,7 +9,7 @@ static bool was_idle(const struct sherd_freshness *f)
     return f->peers->now_us > f->peers->ponged_us + SHERD_IDLE_US;
 }
 
-static bool is_behind(const struct sherd_freshness *f)
+bool sherd_freshness_is_behind(const struct sherd_freshness *f)
 {
     return f->current->map && f->version_told > f->current->map->version;
 }
@@ -25,7 +25,7 @@ void sherd_freshness_note_version(struct sherd_freshness *f, uint64_t version)
 /* Its PONG came, but not the map. */
 static bool has_failed_to_catch_up(const struct sherd_freshness *f)
 {
-    return f->peers->now_us < f->caught_up_us + SHERD_IDLE_US && is_behind(f);
+    return f->peers->now_us < f->caught_up_us + SHERD_IDLE_US && sherd_freshness_is_behind(f);
 }
 
 void sherd_freshness_wake_up(struct sherd_freshness *f)
@@ -46,7 +46,7 @@ void sherd_freshness_wake_up(struct sherd_freshness *f)
 /* The operation must still have time for its own round trip. */
 bool sherd_freshness_is_waking_up(const struct sherd_freshness *f, uint64_t deadline_us)
 {
-    return f->peers->now_us < f->wake_until_us && (was_idle(f) || is_behind(f)) &&
+    return f->peers->now_us < f->wake_until_us && (was_idle(f) || sherd_freshness_is_behind(f)) &&
            f->peers->now_us + 2 * f->peers->round_trip_us < deadline_us;
 }
 
@@ -62,7 +62,8 @@ bool sherd_freshness_begin_catch_up(struct sherd_freshness *f, uint64_t begun_us
 /* The map that a PONG tells of has as long again as the PONG had. */
 bool sherd_freshness_is_catching_up(const struct sherd_freshness *f, uint64_t begun_us)
 {
-    if (is_behind(f)) return f->peers->now_us < begun_us + SHERD_GREET_US + SHERD_GREET_US;
+    if (sherd_freshness_is_behind(f))
+        return f->peers->now_us < begun_us + SHERD_GREET_US + SHERD_GREET_US;
     return was_idle(f) && f->peers->now_us < begun_us + SHERD_GREET_US;
 }
 

@@ -24,6 +24,9 @@ struct sherd_freshness {
 /* Notes that a node of this cluster has announced a map. */
 void sherd_freshness_note_version(struct sherd_freshness *f, uint64_t version);
 
+/* Whether that map is newer than the current one. */
+bool sherd_freshness_is_behind(const struct sherd_freshness *f);
+
 /* Begins a wait if one is needed. Call it in each turn in which operations wait and none runs. */
 void sherd_freshness_wake_up(struct sherd_freshness *f);
 
