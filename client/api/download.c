@@ -123,6 +123,14 @@ static void ask_entry(struct sherd_download *d, enum sherd_op_kind kind, enum st
     if (sherd_engine_submit(d->engine, &d->entry) < 0) end_with(d, SHERD_BAD_ARGUMENT);
 }
 
+/* Then the origin has each value too, so a refresh destroys none. */
+static bool writes_to_origin(const struct sherd_download *d)
+{
+    struct sherd_ns_rules rules;
+
+    return sherd_ns_rules(d->client, d->ns, &rules) && rules.write != SHERD_NS_WRITE_NONE;
+}
+
 static bool fetch(struct sherd_download *d)
 {
     struct fetching *f = current(d);
@@ -142,7 +150,7 @@ static bool fetch(struct sherd_download *d)
         return true;
     }
     drop(d, f); /* it is asked for again when it is read again */
-    if (outcome == SHERD_NOT_FOUND)
+    if (outcome == SHERD_NOT_FOUND || (outcome == SHERD_LOST && writes_to_origin(d)))
         ask_entry(d, SHERD_OP_LOOK, LOOKING);
     else if (d->is_second_try)
         end_with(d, outcome);
@@ -168,7 +176,7 @@ static bool explain_loss(struct sherd_download *d)
     if (look->internal) return false;
     is_cached = sherd_chunks_are_cached(d->client, d->ns);
     is_same = look->large == d->name.stamp && look->uploader == d->name.client;
-    if (look->outcome == SHERD_OK && is_same && is_cached)
+    if (look->outcome == SHERD_OK && is_same && (is_cached || writes_to_origin(d)))
         ask_entry(d, has_origin(d) ? SHERD_OP_REFRESH : SHERD_OP_REMOVE, REMOVING);
     else if (look->outcome == SHERD_OK)
         end_with(d, is_same ? SHERD_LOST : SHERD_CONFLICT);
@@ -182,7 +190,9 @@ static bool explain_loss(struct sherd_download *d)
 static bool await_removal(struct sherd_download *d)
 {
     if (d->entry.internal) return false;
-    if (d->entry.kind == SHERD_OP_REFRESH)
+    if (d->entry.kind == SHERD_OP_REFRESH && d->entry.outcome == SHERD_DENIED)
+        end_with(d, SHERD_LOST); /* a reader may not refresh */
+    else if (d->entry.kind == SHERD_OP_REFRESH)
         end_with(d, d->entry.outcome == SHERD_OK ? SHERD_CONFLICT : d->entry.outcome);
     else
         end_with(d, SHERD_NOT_FOUND);

@@ -8,8 +8,10 @@
 #include "client/api/nodes.h"
 #include "client/base/clock.h"
 #include "client/base/origin_url.h"
+#include "client/engine/map_news.h"
 #include "client/engine/maps.h"
 #include "coord/membership/map_codec.h"
+#include "coord/membership/namespaces.h"
 #include "coord/membership/nodes.h"
 
 _Static_assert((int)SHERD_NS_MAX >= (int)SHERD_NAMESPACES_MAX, "all of a map fit");
@@ -338,26 +340,51 @@ int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns, enum sher
     return check_and_change(c, &wanted, ns->tier == SHERD_NS_DISK, outcome);
 }
 
-/* Sets *outcome to CONFLICT if the change would leave unwritten data without its origin. */
+/* Once the nodes know that a namespace writes through, no acknowledged write stays in its journal
+ * (PROTOCOL 14). So a journal that is found empty after that stays empty. */
+static int check_journal(struct sherd_client *c, uint32_t ns, enum sherd_outcome *outcome)
+{
+    uint64_t end_us = sherd_clock_now_us() + sherd_client_timeout_ms(c) * UINT64_C(1000);
+    uint64_t count = 0;
+    int rc = sherd_nodes_await_map(c, end_us);
+
+    *outcome = SHERD_TIMEOUT;
+    if (rc < 0 || sherd_clock_now_us() >= end_us) return rc < 0 ? rc : 0;
+    rc = sherd_count_unwritten(c, ns, &count, outcome);
+    if (count != 0) *outcome = SHERD_CONFLICT;
+    return rc;
+}
+
+/* Sets *outcome to CONFLICT if the change could leave unwritten data without its origin. */
 static int check_unwritten(struct sherd_client *c, const struct sherd_namespace_change *wanted,
                            enum sherd_outcome *outcome)
 {
-    uint16_t rules = wanted->rules & (SHERD_RULE_ORIGIN | SHERD_RULE_WRITE_MODE);
     const struct sherd_map *map = NULL;
-    int rc = rules != 0 ? sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map) : 0;
+    int rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);
     const struct sherd_namespace *old =
         map ? sherd_namespaces_named(&map->namespaces, wanted->ns.name) : NULL;
-    uint64_t count = 0;
 
-    *outcome = rules != 0 && !map ? sherd_engine_map_outcome(sherd_client_engine(c)) : SHERD_OK;
-    if (!old || old->write_mode != SHERD_WRITE_BEHIND) return rc;
+    *outcome = map ? SHERD_OK : sherd_engine_map_outcome(sherd_client_engine(c));
+    if (!old || old->tier != SHERD_TIER_DISK || !sherd_namespaces_leaves_origin(old, wanted))
+        return rc;
+    if (old->write_mode == SHERD_WRITE_THROUGH) return check_journal(c, old->id + 1U, outcome);
+    *outcome = SHERD_CONFLICT;
+    return 0;
+}
 
-    struct sherd_namespace changed = *old;
+/* A client trusts its map for a while, and so long it could write past a new origin. */
+static int set_origin(struct sherd_client *c, const struct sherd_namespace_change *wanted,
+                      enum sherd_outcome *outcome)
+{
+    int rc = check_unwritten(c, wanted, outcome);
 
-    if (!sherd_namespace_take_rules(&changed, &wanted->ns, rules)) return 0;
-    rc = sherd_count_unwritten(c, changed.id + 1U, &count, outcome);
-    if (count != 0) *outcome = SHERD_CONFLICT;
-    return rc;
+    if (rc == 0 && *outcome == SHERD_OK) rc = check_and_change(c, wanted, false, outcome);
+
+    uint64_t end_us = sherd_clock_now_us() + SHERD_MAP_TRUST_US;
+
+    while (rc >= 0 && *outcome == SHERD_OK && sherd_clock_now_us() < end_us)
+        rc = sherd_engine_poll(sherd_client_engine(c), SHERD_POLL_MS);
+    return rc < 0 ? rc : 0;
 }
 
 int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rules,
@@ -369,8 +396,9 @@ int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rul
     if (rules == 0 || rules > SHERD_RULES_ALL) return -EINVAL;
     if ((rules & SHERD_NS_ORDER) && ns->order == SHERD_NS_DEFAULT_ORDER) return -EINVAL;
     if (rc == 0) rc = find_pool(c, ns->pool, &wanted, outcome);
-    if (rc == 0 && *outcome == SHERD_OK) rc = check_unwritten(c, &wanted, outcome);
-    return rc < 0 || *outcome != SHERD_OK ? rc : check_and_change(c, &wanted, false, outcome);
+    if (rc < 0 || *outcome != SHERD_OK) return rc;
+    if (rules & (SHERD_NS_ORIGIN | SHERD_NS_WRITE)) return set_origin(c, &wanted, outcome);
+    return check_and_change(c, &wanted, false, outcome);
 }
 
 int sherd_ns_drop(struct sherd_client *c, const char *name, enum sherd_outcome *outcome)

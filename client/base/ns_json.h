@@ -40,6 +40,12 @@ static inline json_t *sherd_ns_json(const struct sherd_ns *ns)
         "write", sherd_ns_words.write_modes[ns->write], "pool", ns->pool);
 }
 
+/* One that writes through may have written behind before. */
+static inline bool sherd_ns_may_have_journal(const struct sherd_ns *ns)
+{
+    return ns->write != SHERD_NS_WRITE_NONE && ns->tier == SHERD_NS_DISK;
+}
+
 /* `unwritten` is NULL if the count is not known. */
 static inline json_t *sherd_ns_json_with_unwritten(const struct sherd_ns *ns,
                                                    const uint64_t *unwritten)

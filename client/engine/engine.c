@@ -10,6 +10,7 @@
 #include "client/base/clock.h"
 #include "client/base/test_hooks.h"
 #include "client/engine/inspect.h"
+#include "client/engine/map_news.h"
 #include "client/engine/near/near.h"
 #include "client/engine/operations/deadlines.h"
 #include "client/engine/origin/origin_task.h"
@@ -720,6 +721,11 @@ const struct sherd_namespace *sherd_engine_namespace(const struct sherd_engine *
 }
 
 void sherd_engine_refresh(struct sherd_engine *e) { sherd_current_map_ask(&e->current, NULL, 0); }
+
+bool sherd_engine_is_behind(const struct sherd_engine *e)
+{
+    return sherd_freshness_is_behind(&e->freshness);
+}
 
 bool sherd_engine_is_looking(const struct sherd_engine *e)
 {

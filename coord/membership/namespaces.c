@@ -175,6 +175,9 @@ static bool can_take_rules(const struct sherd_namespace *old,
 {
     struct sherd_namespace changed = *old;
 
+    /* Its journal may get an entry at any moment. */
+    if (old->write_mode == SHERD_WRITE_BEHIND && sherd_namespaces_leaves_origin(old, change))
+        return false;
     sherd_namespace_take_rules(&changed, &change->ns, change->rules);
     return change->ns.shed_parity <= (old->kind == SHERD_CACHE) && can_exist(&changed);
 }

@@ -3,6 +3,8 @@
 #ifndef SHERD_COORD_MEMBERSHIP_NAMESPACES_H
 #define SHERD_COORD_MEMBERSHIP_NAMESPACES_H
 
+#include <string.h>
+
 #include "coord/membership/membership.h"
 
 /* Begins all partitions of a namespace of m->next, empty, with holders among the `usable` nodes
@@ -19,5 +21,17 @@ bool sherd_namespaces_can_change(const struct sherd_membership *m, const bool *a
 
 /* Carries m->change out in m->next, a copy of the map that has its new version and nodes. */
 void sherd_namespaces_change(struct sherd_membership *m, const bool *alive);
+
+/* Whether the change ends the writes to the namespace's present origin. */
+static inline bool sherd_namespaces_leaves_origin(const struct sherd_namespace *old,
+                                                  const struct sherd_namespace_change *change)
+{
+    struct sherd_namespace changed = *old;
+
+    sherd_namespace_take_rules(&changed, &change->ns, change->rules);
+    return old->write_mode != SHERD_WRITE_NONE &&
+           (changed.write_mode == SHERD_WRITE_NONE ||
+            memcmp(changed.origin, old->origin, sizeof(old->origin)) != 0);
+}
 
 #endif

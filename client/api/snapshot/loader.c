@@ -3,10 +3,12 @@
 #include <errno.h>
 #include <sherd/async.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/value/key_space.h"
 #include "coord/base/bytes.h"
 #include "coord/map/claim.h"
+#include "coord/wire/origin.h"
 
 enum { RETRIES = 3, UPLOAD_FIRST_BYTE = 'u' /* S3_RECORD_UPLOAD */ };
 
@@ -16,6 +18,12 @@ struct sherd_held_record {
     struct sherd_archive_record record; /* it points into `bytes` */
     uint8_t bytes[];
 };
+
+static bool has_succeeded(const struct sherd_op *write)
+{
+    return write->outcome == SHERD_OK ||
+           (write->kind == SHERD_OP_ADD && write->outcome == SHERD_CONFLICT);
+}
 
 static int flush(struct sherd_loader *l)
 {
@@ -30,7 +38,7 @@ static int flush(struct sherd_loader *l)
 
         l->has_written = true;
         rc = sherd_run_all(l->client, l->writes + done, l->count - done);
-        while (rc == 0 && done < l->count && l->writes[done].outcome == SHERD_OK)
+        while (rc == 0 && done < l->count && has_succeeded(&l->writes[done]))
             done++;
         if (done > before) failures = 0;
         if (done < l->count &&
@@ -172,11 +180,46 @@ static bool must_wait(struct sherd_bytes key)
            (name.size > 0 && *(const uint8_t *)name.data == UPLOAD_FIRST_BYTE);
 }
 
-int sherd_loader_take(struct sherd_loader *l, uint32_t ns,
+/* The rest of a reserved key after this prefix. Empty if it is no such key. */
+static struct sherd_bytes name_after(struct sherd_bytes key, const char *prefix)
+{
+    struct sherd_bytes name = sherd_key_of_caller(key);
+    size_t size = strlen(prefix);
+
+    if (!sherd_key_is_reserved(key) ||
+        !sherd_bytes_has_prefix(name, (struct sherd_bytes){prefix, size}))
+        return (struct sherd_bytes){NULL, 0};
+    return (struct sherd_bytes){(const uint8_t *)name.data + size, name.size - size};
+}
+
+/* The origin may have newer values by now, so the journal only fills gaps in what is cached. */
+static int take_origin_record(struct sherd_loader *l, uint32_t ns, const char *ns_name,
+                              const struct sherd_archive_record *record)
+{
+    const struct sherd_archive_options *options = l->ledger->options;
+    const struct sherd_op write = {.kind = SHERD_OP_ADD,
+                                   .ns = ns,
+                                   .skip_origin = true,
+                                   .key = name_after(record->key, SHERD_ORIGIN_JOURNAL),
+                                   .value = record->data};
+    bool is_deletion = record->attributes.size != 0;
+
+    if (record->kind != SHERD_ARCHIVE_VALUE || write.key.size == 0) return 0;
+    if (options->notice)
+        options->notice(options->context, ns_name, write.key,
+                        is_deletion
+                            ? "its deletion may not have reached the origin, and is not sent"
+                            : "its value may not have reached the origin, and is only cached");
+    return is_deletion ? 0 : add(l, write);
+}
+
+int sherd_loader_take(struct sherd_loader *l, uint32_t ns, const char *ns_name,
                       const struct sherd_archive_record *record)
 {
     bool has_key = record->kind != SHERD_ARCHIVE_PART && record->kind != SHERD_ARCHIVE_CANCEL;
 
+    if (has_key && name_after(record->key, SHERD_ORIGIN_RECORDS).size != 0)
+        return take_origin_record(l, ns, ns_name, record);
     return has_key && must_wait(record->key) ? hold(l, ns, record) : take(l, ns, record);
 }
 

@@ -4,7 +4,9 @@
  *
  * Claims (coord/map/claim.h) are held back until the end. A gateway that found one earlier would
  * delete the data of an object whose head is still to come. So are the records of S3's multipart
- * uploads, because a gateway turns an old one into a claim. */
+ * uploads, because a gateway turns an old one into a claim.
+ *
+ * The journal and locks of an origin are not restored, so nothing old is sent to the origin. */
 #ifndef SHERD_CLIENT_API_SNAPSHOT_LOADER_H
 #define SHERD_CLIENT_API_SNAPSHOT_LOADER_H
 
@@ -29,7 +31,7 @@ struct sherd_loader {
 
 /* Takes a VALUE, PART, CANCEL, DELETE or LOST. `ns` is as in struct sherd_op. 0, or a negative
  * errno. */
-int sherd_loader_take(struct sherd_loader *l, uint32_t ns,
+int sherd_loader_take(struct sherd_loader *l, uint32_t ns, const char *ns_name,
                       const struct sherd_archive_record *record);
 
 /* Waits until all that it has taken is written, the held records last. */

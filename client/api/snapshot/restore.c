@@ -54,7 +54,7 @@ static int take_key(struct pass *p, const struct sherd_archive_record *record)
 
     if (p->reader.begins <= p->void_begins || !sherd_ledger_is_chosen(&p->ledger, name)) return 0;
     sherd_ledger_count(&p->ledger, record, name);
-    return p->loader ? sherd_loader_take(p->loader, p->targets->numbers[p->ns], record) : 0;
+    return p->loader ? sherd_loader_take(p->loader, p->targets->numbers[p->ns], name, record) : 0;
 }
 
 static int take_record(struct pass *p, const struct sherd_archive_record *record)

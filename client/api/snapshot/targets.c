@@ -156,8 +156,13 @@ static int set_rules(struct sherd_targets *t, struct sherd_ns wanted)
     if (rules == 0) return 0;
     if (!(rules & SHERD_NS_MIN_SHARDS)) wanted.min_shards = 0;
 
-    int rc = sherd_ns_set(t->client, &wanted, rules, &outcome);
+    struct sherd_ns through = *ns;
+    int rc = 0;
 
+    through.write = SHERD_NS_WRITE_THROUGH; /* the only way out of writing behind */
+    if (ns->write == SHERD_NS_WRITE_BEHIND && (rules & SHERD_NS_WRITE))
+        rc = sherd_ns_set(t->client, &through, SHERD_NS_WRITE, &outcome);
+    if (rc == 0 && outcome == SHERD_OK) rc = sherd_ns_set(t->client, &wanted, rules, &outcome);
     return sherd_ledger_check(t->ledger, rc, outcome, wanted.name);
 }
 

@@ -5,6 +5,7 @@
 #include <sherd/origin.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "client/base/ns_json.h"
 #include "client/base/origin_url.h"
@@ -101,7 +102,7 @@ static bool count_unwritten(struct cli_session *s, const struct sherd_ns *ns, ui
     enum sherd_outcome outcome = SHERD_OK;
     uint32_t number = 0;
 
-    if (ns->write != SHERD_NS_WRITE_BEHIND) return true;
+    if (!sherd_ns_may_have_journal(ns)) return true;
     return sherd_ns_find(s->client, ns->name, &number, &outcome) == 0 && outcome == SHERD_OK &&
            sherd_count_unwritten(s->client, number, count, &outcome) == 0 && outcome == SHERD_OK;
 }
@@ -116,7 +117,7 @@ static int show(const struct cli *cli, struct cli_session *s, const struct sherd
         return cli_print_json(sherd_ns_json_with_unwritten(ns, is_known ? &unwritten : NULL));
     print_head();
     print_row(ns, read_default_ttl_ms(s));
-    if (is_known && ns->write == SHERD_NS_WRITE_BEHIND)
+    if (is_known && (ns->write == SHERD_NS_WRITE_BEHIND || unwritten != 0))
         printf("  %s not yet written to the origin\n", cli_show_count(text, unwritten, "key"));
     return CLI_OK;
 }
@@ -384,9 +385,10 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
     switch (outcome) {
     case SHERD_NO_NAMESPACE: return not_there(cli, ns->name);
     case SHERD_CONFLICT:
-        why = is_new ? "there is a namespace of this name"
-                     : "some writes have not reached the origin yet, so --origin and --write must "
-                       "stay; 'sherd ns show' counts them";
+        why = is_new
+                  ? "there is a namespace of this name"
+                  : "some writes may not have reached the origin; first set only --write through, "
+                    "and wait until 'sherd ns show' counts none";
         break;
     case SHERD_NOT_FOUND: why = "there is no such pool; 'sherd pool list' shows them"; break;
     case SHERD_NO_QUORUM:
@@ -403,9 +405,11 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
         why = "the engine raft needs a cluster on etcd; see 'sherd keeper migrate --help'";
         break;
     case SHERD_ORIGIN_FAILED:
-        why = "the servers may not use this origin: a folder must exist within their origin_dirs, "
-              "and S3 needs an entry in their origin_credentials ('cluster up' has options for "
-              "both); the keeper's log has the reason";
+        why = strncasecmp(ns->origin, "file:", strlen("file:")) == 0
+                  ? "the folder must exist within the servers' origin_dirs ('cluster up "
+                    "--origin-dirs'), apart from their own files; see the keeper's log"
+                  : "the servers' origin_credentials cannot be used, or lack an entry that S3 "
+                    "needs ('cluster up --origin-credentials'); see the keeper's log";
         break;
     case SHERD_FULL: why = "there are 128 namespaces, and there is no place for more"; break;
     case SHERD_BAD_ARGUMENT:

@@ -247,7 +247,8 @@ static void answer_overtaken(struct sherd_results *results, struct sherd_run *le
 
 static bool may_be_at_origin(const struct sherd_run *run, const struct sherd_op *op)
 {
-    return run->op.outcome == SHERD_NOT_FOUND && run->rules.origin[0] != '\0' && !op->skip_origin &&
+    return (run->op.outcome == SHERD_NOT_FOUND || run->op.outcome == SHERD_LOST) &&
+           run->rules.origin[0] != '\0' && !op->skip_origin &&
            (op->kind == SHERD_OP_GET || op->kind == SHERD_OP_LOOK);
 }
 

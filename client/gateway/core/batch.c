@@ -370,6 +370,17 @@ static bool has_no_entry(const struct sherd_op *read)
            gateway_version_equal(read->result.version, (struct sherd_version){0});
 }
 
+/* Whether it is no sign of a change that the key is not cached. A cache may have evicted its value
+ * or had no space for it, and each fetch of a key that the origin lacks leaves another tombstone.
+ */
+static bool is_left_to_origin(const struct gateway_batch *b, const struct gateway_slot *slot)
+{
+    struct sherd_ns_rules rules;
+
+    return slot->read.fetched || (sherd_ns_rules(b->client, slot->key->ns, &rules) &&
+                                  rules.has_origin && rules.kind == SHERD_NS_CACHE);
+}
+
 /* A key without an entry may have had a value when the validation began, whose tombstone has been
  * collected since. Unless the read before rules that out, all keys must be validated again. */
 static enum sherd_outcome judge_validation(struct gateway_batch *b, struct sherd_op *op)
@@ -378,9 +389,8 @@ static enum sherd_outcome judge_validation(struct gateway_batch *b, struct sherd
     struct sherd_absence before = b->validations == 1 ? slot->read.absence : slot->absence;
 
     slot->absence = op->absence;
+    if (!was_found(op) && is_left_to_origin(b, slot)) return SHERD_OK;
     if (was_found(op) != was_found(&slot->read)) return SHERD_CONFLICT;
-    /* Each reader's fetch of a key that the origin lacks leaves another tombstone. */
-    if (slot->read.fetched && !was_found(op)) return SHERD_OK;
     if (has_no_entry(op))
         b->is_in_doubt |= !sherd_stayed_absent(before, op->absence);
     else if (!gateway_version_equal(op->result.version, slot->read.result.version))

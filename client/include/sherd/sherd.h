@@ -197,8 +197,8 @@ struct sherd_op {
      * version or shards: they were overwritten at once. Readers cannot tell; watchers are not told
      * of them. */
     bool coalesce;
-    /* In a namespace with an origin: a key that is not cached counts as having no value. Servers
-     * refuse such a write if the namespace's writes go to the origin. */
+    /* In a namespace with an origin: a key that is not cached counts as having no value. Such a
+     * write is UNSUPPORTED if the namespace's writes go to the origin. */
     bool skip_origin;
     uint8_t near_use; /* GET: enum sherd_near_use */
     int64_t delta;
