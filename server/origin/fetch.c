@@ -12,6 +12,7 @@ struct intake {
     struct sherd_worker *worker;
     struct sherd_version seen; /* zero: the cache has no space for a marker */
     bool has_value;            /* `seen` is that of a value */
+    bool is_lost;              /* ... which is LOST */
     struct sherd_value small;
     size_t capacity;
     uint64_t size;
@@ -29,15 +30,17 @@ static uint32_t step_ms_of(const struct sherd_worker *w)
     return MIN(half_ms, SHERD_WORKER_STEP_MS);
 }
 
-/* Returns OK whether or not there is a value. */
-static enum sherd_outcome look(struct sherd_worker *w, struct sherd_version *seen, bool *has_value)
+/* Sets `seen`, `has_value` and `is_lost`. Returns OK whether or not there is a value. */
+static enum sherd_outcome look(struct intake *in)
 {
     struct sherd_op op = {.kind = SHERD_OP_LOOK, .tell_deletion = true};
 
-    *has_value = sherd_worker_run(w, &op) == SHERD_OK;
-    *seen = op.result.version;
+    sherd_worker_run(in->worker, &op);
+    in->seen = op.result.version;
+    in->is_lost = op.outcome == SHERD_LOST && !is_zero(in->seen); /* else the whole partition is */
+    in->has_value = op.outcome == SHERD_OK || in->is_lost;
     sherd_value_fini(&op.result);
-    return op.outcome == SHERD_NOT_FOUND ? SHERD_OK : op.outcome;
+    return op.outcome == SHERD_NOT_FOUND || in->is_lost ? SHERD_OK : op.outcome;
 }
 
 /* Sets `seen`. The marker of another fetch serves as well as a new one. CONFLICT: begin again. */
@@ -52,8 +55,8 @@ static enum sherd_outcome mark(struct intake *in)
     if (outcome == SHERD_OK) in->seen = op.result.version;
     if (outcome == SHERD_FULL) return SHERD_OK;
     if (outcome == SHERD_UNCERTAIN || outcome == SHERD_TIMEOUT) return SHERD_CONFLICT;
-    if (outcome != SHERD_CONFLICT) return outcome;
-    outcome = look(w, &in->seen, &in->has_value);
+    if (outcome != SHERD_CONFLICT && outcome != SHERD_LOST) return outcome;
+    outcome = look(in);
     return outcome == SHERD_OK && is_zero(in->seen) ? SHERD_CONFLICT : outcome;
 }
 
@@ -79,11 +82,17 @@ static enum sherd_outcome upload(struct intake *in, struct sherd_bytes piece)
     return sherd_put_write(in->upload, piece, &outcome) < 0 ? SHERD_NO_QUORUM : outcome;
 }
 
+/* Only a compare-and-set replaces a LOST marker. */
+static enum sherd_op_kind fill_kind(const struct intake *in)
+{
+    return in->is_lost ? SHERD_OP_CAS : SHERD_OP_FILL;
+}
+
 static enum sherd_outcome begin_upload(struct intake *in)
 {
     struct sherd_worker *w = in->worker;
     const struct sherd_op fill = {
-        .kind = SHERD_OP_FILL, .ns = sherd_worker_ns(w), .key = w->key.name, .expect = in->seen};
+        .kind = fill_kind(in), .ns = sherd_worker_ns(w), .key = w->key.name, .expect = in->seen};
 
     if (is_zero(in->seen)) return SHERD_FULL;
     if (sherd_put_open(w->client, &fill, sherd_clock_ms_until(w->deadline_us), &in->upload) < 0)
@@ -140,7 +149,7 @@ static enum sherd_outcome read_newest(struct intake *in)
 static enum sherd_outcome store(struct intake *in, struct sherd_fetch *fetch)
 {
     const struct sherd_bytes value = {in->small.data, in->small.size};
-    struct sherd_op fill = {.kind = SHERD_OP_FILL,
+    struct sherd_op fill = {.kind = fill_kind(in),
                             .value = value,
                             .expect = in->seen,
                             .timeout_ms = step_ms_of(in->worker)};
@@ -162,10 +171,11 @@ static enum sherd_outcome store(struct intake *in, struct sherd_fetch *fetch)
 static enum sherd_outcome confirm_absence(struct intake *in, struct sherd_fetch *fetch)
 {
     struct sherd_op remove = {.kind = SHERD_OP_REMOVE, .expect = in->seen, .use_expect = true};
-    struct sherd_version now;
+    struct intake now = {.worker = in->worker};
     enum sherd_outcome outcome;
-    bool has_value;
 
+    /* The value may have been written only here, and its loss must not be hidden. */
+    if (in->is_lost && in->worker->ns.write_mode == SHERD_WRITE_NONE) return SHERD_LOST;
     fetch->is_uncached = is_zero(in->seen);
     if (fetch->is_uncached) return SHERD_NOT_FOUND;
     if (in->has_value) {
@@ -173,10 +183,11 @@ static enum sherd_outcome confirm_absence(struct intake *in, struct sherd_fetch 
         return outcome == SHERD_OK ? SHERD_NOT_FOUND : outcome;
     }
     if (fetch->gather) fetch->gather(fetch->context);
-    outcome = look(in->worker, &now, &has_value);
+    outcome = look(&now);
     if (outcome != SHERD_OK) return outcome;
-    return sherd_ballot_equal(sherd_ballot_of(now), sherd_ballot_of(in->seen)) ? SHERD_NOT_FOUND
-                                                                               : SHERD_CONFLICT;
+    return sherd_ballot_equal(sherd_ballot_of(now.seen), sherd_ballot_of(in->seen))
+               ? SHERD_NOT_FOUND
+               : SHERD_CONFLICT;
 }
 
 /* CONFLICT: the key has changed meanwhile. */
@@ -185,13 +196,15 @@ static enum sherd_outcome attempt(struct sherd_worker *w, struct sherd_fetch *fe
     struct intake in = {.worker = w};
     enum sherd_outcome outcome = mark(&in);
 
-    if (outcome != SHERD_OK || (in.has_value && !fetch->is_refresh)) return outcome;
+    if (outcome != SHERD_OK || (in.has_value && !in.is_lost && !fetch->is_refresh)) return outcome;
     fetch->is_refresh = false; /* another attempt must not replace what has won against this one */
     outcome = read_newest(&in);
-    if (outcome == SHERD_OK)
+    if (outcome == SHERD_OK) {
         outcome = store(&in, fetch);
-    else if (outcome == SHERD_NOT_FOUND)
+        if (outcome == SHERD_NOT_FOUND) outcome = SHERD_CONFLICT; /* the LOST marker is gone */
+    } else if (outcome == SHERD_NOT_FOUND) {
         outcome = confirm_absence(&in, fetch);
+    }
     sherd_put_end(in.upload);
     sherd_value_fini(&in.small);
     return outcome;

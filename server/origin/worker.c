@@ -6,6 +6,7 @@
 
 #include "client/base/clock.h"
 #include "client/base/log.h"
+#include "client/engine/map_news.h"
 #include "coord/base/bytes.h"
 
 /* However long the caller would wait: a server that stops waits for its workers. */
@@ -60,6 +61,21 @@ enum sherd_outcome sherd_worker_aim(struct sherd_worker *w, const struct sherd_o
     w->ns = *ns;
     w->ns.ttl_ms = sherd_map_default_ttl_ms(map, ns);
     return SHERD_OK;
+}
+
+bool sherd_worker_still_writes_behind(struct sherd_worker *w)
+{
+    struct sherd_engine *e = sherd_client_engine(w->client);
+
+    while (sherd_engine_is_behind(e)) {
+        sherd_engine_refresh(e);
+        if (sherd_worker_is_late(w) || sherd_engine_poll(e, SHERD_POLL_MS) < 0) return false;
+    }
+
+    const struct sherd_namespace *ns =
+        sherd_namespaces_numbered(&sherd_engine_map(e)->namespaces, w->key.ns);
+
+    return ns && ns->write_mode == SHERD_WRITE_BEHIND && strcmp(ns->origin, w->ns.origin) == 0;
 }
 
 bool sherd_worker_is_late(const struct sherd_worker *w)

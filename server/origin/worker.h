@@ -43,6 +43,10 @@ void sherd_worker_close(struct sherd_worker *w);
 enum sherd_outcome sherd_worker_aim(struct sherd_worker *w, const struct sherd_origin_key *key,
                                     uint64_t deadline_us);
 
+/* Whether the namespace writes behind to the same origin in the maps of all nodes that have
+ * answered the worker. False also if it cannot get their map in time. */
+bool sherd_worker_still_writes_behind(struct sherd_worker *w);
+
 /* Whether the deadline has passed, or the server stops. */
 bool sherd_worker_is_late(const struct sherd_worker *w);
 

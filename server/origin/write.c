@@ -60,10 +60,14 @@ static enum sherd_outcome read_old(struct write *x)
     bool wants_bytes = sherd_plan_of(x->op.kind).want_value && x->op.kind != SHERD_OP_TOUCH;
     struct sherd_fetch fetch = {0};
     enum sherd_outcome outcome = SHERD_OK;
+    bool was_lost = false;
 
     while (outcome == SHERD_OK && !fetch.is_uncached) {
         x->read = (struct sherd_op){.kind = wants_bytes ? SHERD_OP_GET : SHERD_OP_LOOK};
-        if (sherd_worker_run(x->worker, &x->read) != SHERD_NOT_FOUND) return x->read.outcome;
+        if (sherd_worker_run(x->worker, &x->read) == SHERD_LOST && !was_lost)
+            was_lost = true;
+        else if (x->read.outcome != SHERD_NOT_FOUND)
+            return x->read.outcome;
         outcome = sherd_fetch_run(x->worker, &fetch);
     }
     x->read.outcome = outcome;
@@ -121,7 +125,9 @@ static enum sherd_outcome write_behind(struct write *x)
 
     x->keeps_lock = outcome == SHERD_UNCERTAIN;
     x->is_journaled = outcome == SHERD_OK;
-    return outcome;
+    if (!x->is_journaled || sherd_worker_still_writes_behind(w)) return outcome;
+    /* Whoever changes the origin next may have found the journal empty already. */
+    return sherd_journal_flush(w, false) == SHERD_OK ? SHERD_OK : SHERD_UNCERTAIN;
 }
 
 /* An older write may still be in the journal, and must reach the origin first. */

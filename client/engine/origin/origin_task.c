@@ -12,6 +12,7 @@ struct origin_task {
     struct sherd_origin_request request;
     struct sherd_op attempt; /* the caller's operation, made on what is cached; or its results */
     unsigned fetches;
+    bool is_lost; /* says the agent, so a miss is not the truth */
 };
 
 static bool is_read(const struct sherd_op *op)
@@ -52,10 +53,12 @@ static void on_attempt(struct sherd_op *op)
 {
     struct origin_task *t = op->context;
 
-    if (op->outcome != SHERD_NOT_FOUND || op->skip_origin)
+    if (op->outcome == SHERD_NOT_FOUND && t->is_lost)
+        finish_bare(t, SHERD_LOST);
+    else if ((op->outcome != SHERD_NOT_FOUND && op->outcome != SHERD_LOST) || op->skip_origin)
         finish(t, op->outcome);
     else if (t->fetches == FETCHES_MAX)
-        finish_bare(t, SHERD_FULL);
+        finish_bare(t, op->outcome == SHERD_LOST ? SHERD_LOST : SHERD_FULL);
     else
         fetch(t);
 }
@@ -102,8 +105,11 @@ static void on_fetched(void *context, const struct sherd_origin_result *r)
     const struct sherd_op *op = t->base.op;
     bool is_absent = r->outcome == SHERD_NOT_FOUND;
 
+    t->is_lost = r->outcome == SHERD_LOST;
     if (r->outcome == SHERD_OK && r->is_uncached)
         take_uncached(t, r);
+    else if (t->is_lost && is_read(op) && op->tell_deletion)
+        attempt(t, true); /* for the version of the marker */
     else if (r->outcome == SHERD_OK || (is_absent && (!is_read(op) || op->tell_deletion)))
         attempt(t, is_absent);
     else
@@ -197,7 +203,9 @@ static void start(struct sherd_task *task)
     } else if (is_read(task->op)) {
         fetch(t);
     } else if (ns->write_mode == SHERD_WRITE_NONE) {
-        attempt(t, false);
+        attempt(t, task->op->skip_origin);
+    } else if (task->op->skip_origin) { /* the origin would never get it */
+        finish(t, SHERD_UNSUPPORTED);
     } else {
         hand_over(t);
     }
@@ -226,7 +234,8 @@ bool sherd_origin_takes(const struct sherd_op *op, const struct sherd_namespace 
     struct sherd_plan plan = sherd_plan_of(op->kind);
 
     if (op->kind == SHERD_OP_REFRESH) return true;
-    return ns->origin[0] != '\0' && plan.is_write && !op->skip_origin &&
+    return ns->origin[0] != '\0' && plan.is_write &&
+           (!op->skip_origin || ns->write_mode != SHERD_WRITE_NONE) &&
            (sherd_op_kind_is_public(op->kind) || plan.is_join) &&
            !sherd_ns_key_is_own(op->ns, op->key) && !sherd_origin_is_attempt(op);
 }

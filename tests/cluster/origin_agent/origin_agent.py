@@ -5,12 +5,13 @@ import json
 import os
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 SHERD, CLUSTER, PART = sys.argv[1:]
-NOT_FOUND, REFUSED, UNCERTAIN, FAILED = 1, 3, 4, 5
+NOT_FOUND, REFUSED, UNCERTAIN, FAILED, LOST = 1, 3, 4, 5, 7
 values, gets, puts = {}, [], []
 is_open, is_down = threading.Event(), threading.Event()
 pool = ThreadPoolExecutor(16)
@@ -226,6 +227,79 @@ def crash():
         assert written == sorted(written), (key, written)
 
 
+def leave():
+    """The origin changes under writers. One of the two origins gets each acknowledged write."""
+    create("l", "behind", "--tier", "disk")
+    is_over = threading.Event()
+
+    def write(name):
+        keys = []
+        while not is_over.is_set():
+            keys.append(f"{name}-{len(keys)}")
+            on("l", "set", keys[-1], "v")
+        return keys
+
+    writers = [pool.submit(write, name) for name in "abc"]
+    try:
+        until(lambda: len(puts) > 20)
+        sherd("ns", "set", "l", "--origin", URL + "new", code=REFUSED)
+        sherd("ns", "set", "l", "--write", "through")
+        until(lambda: run("ns", "set", "l", "--origin", URL + "new").returncode == 0)
+        until(lambda: any(key.startswith("new/") for key in list(values)))
+    finally:
+        is_over.set()
+    for key in [key for writer in writers for key in writer.result()]:
+        assert key in values or "new/" + key in values, key
+
+
+def restore():
+    """A journal in a backup is restored as cached values, and is not sent."""
+    create("r", "behind", "--tier", "disk")
+    folder = tempfile.TemporaryDirectory()  # removed at the end of this function
+    archive = os.path.join(folder.name, "archive")
+    is_down.set()
+    on("r", "set", "cached", "old")
+    on("r", "set", "expired", "old", "--ttl", "1ms")
+    on("r", "set", "deleted", "old")
+    on("r", "del", "deleted")
+    sherd("backup", archive, "-n", "r")
+    sherd("ns", "drop", "r")
+    create("r", "behind", "--tier", "disk")
+    newer = {key: b"newer" for key in ("cached", "expired", "deleted")}
+    values.update(newer)
+
+    done = run("restore", archive)
+    assert done.returncode == 0 and done.stderr.count(b"may not have reached") == 3, done
+    assert json.loads(sherd("ns", "show", "r", "--json"))["unwritten"] == 0
+    is_down.clear()
+    assert [on("r", "get", key) for key in newer] == [b"old", b"old", b"newer"]
+    assert values == newer
+
+
+def lost():
+    """Values on five of six nodes lose two more shards."""
+    for mode in ("none", "through"):
+        sherd("ns", "create", mode, "--origin", URL, "--write", mode)
+    sherd("status", "--wait", "60")
+    nodes("kill", 5)
+    values.update(page=b"text", large=os.urandom(5 << 20))
+    on("none", "get", "page")
+    on("through", "get", "large")
+    on("none", "set", "local", "only here")
+    on("through", "set", "count", "41")
+    nodes("kill", 0, 3, 4)
+    nodes("wipe", 1, 2)
+    sherd("cluster", "start", "--dir", CLUSTER)
+    until(lambda: b'"lost_values_exact":true,"lost_values":4,' in run("status", "--json").stdout)
+
+    assert on("none", "get", "page") == values["page"]
+    assert run("-n", "through", "get", "large", "--timeout", "30s").returncode in (0, REFUSED)
+    assert on("through", "get", "large") == values["large"]
+    on("none", "get", "local", code=LOST)
+    on("none", "del", "local")
+    assert int(on("through", "incr", "count")) == 42
+
+
 def fill(*options):
     create("f", "behind", "--tier", "disk", *options)
     is_down.set()
@@ -254,6 +328,7 @@ URL = f"http://127.0.0.1:{server.server_port}/"
 threading.Thread(target=server.serve_forever, daemon=True).start()
 try:
     {"races": races, "through": through, "behind": behind, "crash": crash,
+     "leave": leave, "restore": restore, "lost": lost,
      "quota": lambda: fill("--quota", "6MiB"), "disk": fill}[PART]()
 finally:
     is_open.set()

@@ -5,6 +5,7 @@
 
 case $1 in
 disk) cluster_up --nodes 3 --code 2+1 --store disk --max-disk 32MiB ;;
+lost) cluster_up --nodes 6 --code 4+2 --store disk ;;
 through) cluster_up --nodes 3 --code 2+1 --store disk --secure ;;
 *) cluster_up --nodes 3 --code 2+1 --store disk ;;
 esac

@@ -36,6 +36,8 @@ says "needs an --origin"
 expect 2 sherd ns create bad --kind cache --origin "file://$origins/none" --write behind
 says "--tier disk"
 expect 2 sherd ns create bad --hot 101%
+expect 5 sherd ns create bad --origin "file://$work"
+says "origin_dirs"
 expect 2 sherd refresh key
 says "has no origin"
 expect 0 sherd ns create none --kind cache --evict LFU --origin "FILE://$origins/none "
@@ -117,6 +119,39 @@ for number in $(seq 12) $(seq 12); do
     cmp "$out" "$origins/many/$number" || fail "value $number differs"
 done
 
+echo "== MGET of values that the cache cannot keep"
+mkdir "$origins/tight"
+expect 0 sherd ns create tight --kind cache --quota 1MiB --origin "file://$origins/tight"
+for number in $(seq 8); do head -c 400000 /dev/zero | tr '\0' "$number" >"$origins/tight/$number"; done
+head -c 3000000 /dev/zero | tr '\0' 9 >"$origins/tight/9"
+gateways_down || exit 1
+gateway_up --ns tight --redis 127.0.0.1:0 --http 127.0.0.1:0 --threads 1
+for _ in 1 2; do
+    expect 0 redis mget 1 2 3 4 5 6 7 8 9
+    [ "$(tr -d '\n' <"$out" | cksum)" = "$(cat "$origins"/tight/? | cksum)" ] ||
+        fail "MGET: $(head -c 200 "$out")"
+done
+
+echo "== a gateway whose map is older than the origin, with a near cache"
+mkdir "$origins/late"
+printf fetched >"$origins/late/page"
+expect 0 sherd ns create late
+gateways_down || exit 1
+gateway_up --ns late --redis 127.0.0.1:0 --http 127.0.0.1:0 --threads 1 --near-cache 1M
+expect 0 redis get page
+is ""
+expect 0 sherd ns set late --origin "file://$origins/late" --write through
+expect 0 redis set first 1
+origin_has late/first 1
+expect 0 redis get page
+is fetched
+printf refreshed >"$origins/late/page"
+expect 0 sherd -n late refresh page
+until_it_prints refreshed redis get page
+expect 0 redis set page own
+expect 0 redis get page
+is own
+
 echo "== a server that is down"
 node kill 1
 for number in $(seq 12); do
@@ -139,7 +174,12 @@ is kept
 expect 0 http /down/rules
 prints '"unwritten": 1'
 expect 3 sherd ns set down --origin none
-says "have not reached the origin"
+says "first set only --write through"
+expect 0 sherd ns set down --write through
+prints "1 key not yet written"
+expect 3 sherd ns set down --origin none
+expect 3 sherd ns set down --write none
+expect 0 sherd ns set down --write behind
 expect 0 sherd ns drop down
 gateways_down || exit 1
 
@@ -153,6 +193,8 @@ expect 0 sherd restore "$work/archive"
 expect 0 sherd ns show behind --json
 cmp "$out" "$work/rules" || fail "the rules differ: $(cat "$out")"
 origin_has behind/b newer
+expect 3 sherd ns set behind --origin none
+expect 0 sherd ns set behind --write through
 expect 0 sherd ns set behind --origin none
 expect 0 sherd -n behind get b
 is 2

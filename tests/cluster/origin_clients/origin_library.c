@@ -209,6 +209,17 @@ static void transactions_work_unless_they_write_to_the_origin(void **state)
     assert_true(origin_has("to", NULL));
 }
 
+static void a_write_cannot_skip_an_origin_that_is_written(void **state)
+{
+    struct sherd_op set = op_of(SHERD_OP_SET, "skipped", "x");
+    bool is_allowed = mode == SHERD_NS_WRITE_NONE;
+
+    (void)state;
+    set.skip_origin = true;
+    run(set, is_allowed ? SHERD_OK : SHERD_UNSUPPORTED, NULL);
+    check_value("skipped", is_allowed ? "x" : NULL);
+}
+
 /* Nothing may be called back or leak, at whichever step the client is closed. */
 static void close_with_work_under_way(void)
 {
@@ -225,6 +236,7 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_miss_is_fetched_once),
+        cmocka_unit_test(a_write_cannot_skip_an_origin_that_is_written),
         cmocka_unit_test(writes_see_the_value_of_the_origin),
         cmocka_unit_test(a_version_that_was_read_is_a_condition),
         cmocka_unit_test(writes_of_one_key_keep_their_order),

@@ -18,7 +18,7 @@ static enum sherd_outcome describe_one(struct http_call *call, struct sherd_clie
         ns++;
     if (ns == all + count) return SHERD_NO_NAMESPACE;
 
-    bool is_known = ns->write != SHERD_NS_WRITE_BEHIND ||
+    bool is_known = !sherd_ns_may_have_journal(ns) ||
                     (sherd_count_unwritten(client, call->request->ns, &unwritten, &outcome) == 0 &&
                      outcome == SHERD_OK);
 
