@@ -142,9 +142,11 @@ int sherd_metadata_resume_tier(struct sherd_metadata *m)
 {
     int rc = load(m, (struct source){.has_tier = true});
 
+    if (rc == 0) return 0;
     /* Only memory can be lacking. The map is gone then, and the node must not start without it. */
-    if (rc != 0) log_fatal(1, "the node metadata cannot be read again: %s", strerror(abs(rc)));
-    return 0;
+    log_error("the node metadata cannot be read again: %s", strerror(abs(rc)));
+    atomic_store(&m->signals->failure, -abs(rc));
+    return -abs(rc);
 }
 
 int sherd_metadata_resume(struct sherd_metadata *m, struct sherd_bytes state,

@@ -60,7 +60,8 @@ void sherd_metadata_discard(struct sherd_metadata *m, const struct sherd_partiti
 
 /* Memory images (image/image.h). All return 0, or negative errno: nothing has changed. */
 
-/* The memory tier beside a disk has its records back, and keeps the slots that the store names. */
+/* The memory tier beside a disk has its records back, and keeps the slots that the store names.
+ * If this one fails, it sets the signal `failure`, and the node must not start. */
 int sherd_metadata_resume_tier(struct sherd_metadata *m);
 
 /* A server without a disk has its records back, and goes on as the node that saved these. */

@@ -235,7 +235,11 @@ static void *run(void *context)
     while (!atomic_load(&b->stopping)) {
         uint32_t wait_ms = run_turn(b);
         int rc = sherd_engine_poll(b->turn.engine, (int)wait_ms);
-        if (rc < 0) log_fatal(1, "background: %s", strerror(-rc));
+
+        if (rc >= 0) continue;
+        log_error("background: %s", strerror(-rc));
+        atomic_store(&b->turn.signals->failure, rc);
+        break;
     }
     return NULL;
 }

@@ -238,6 +238,7 @@ bool sherd_image_load(struct sherd_metadata *m, const struct sherd_conf *conf,
     free(l.header.memory);
     sherd_stream_fini(&l.stream);
     if (fd >= 0) close(fd);
+    if (atomic_load(&m->signals->failure) < 0) return false;
     if (fault)
         log_warn("%s is not loaded: %s; this node begins with an empty memory", paths.whole, fault);
     else

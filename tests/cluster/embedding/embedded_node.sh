@@ -22,6 +22,9 @@ export NOTIFY_SOCKET="$work/no-manager"
 expect 0 one cycle self=0 "state_dir=$work" "keeper_dir=$work/keeper"
 if grep 'service manager' "$err"; then fail "it speaks for the program"; fi
 
+echo "== a failure ends only the node"
+expect 0 one fail self=0 "state_dir=$work" "keeper_dir=$work/keeper"
+
 echo "== mistakes"
 refuses() { # TEXT COMMAND...
     text=$1

@@ -2,16 +2,20 @@
  *
  * host MODE SETTING...
  *   cycle        starts a new cluster, writes, stops, starts again, and reads
+ *   fail         starts, makes the node's threads fail, and starts again
  *   join=SEEDS   joins, prints "serving", and waits until the node is removed
  *   once         starts, and prints what became of that
  */
+#include <dlfcn.h>
 #include <errno.h>
 #include <sherd/embedded.h>
 #include <sherd/sherd.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -35,6 +39,20 @@ struct process {
 };
 
 static struct process before;
+static atomic_bool waits_fail;
+
+/* Replaces libc's. It spares ZeroMQ, which would abort. */
+__attribute__((visibility("default"))) int epoll_wait(int epfd, struct epoll_event *events,
+                                                      int maxevents, int timeout)
+{
+    Dl_info caller;
+
+    if (!waits_fail || !dladdr(__builtin_return_address(0), &caller) ||
+        !strstr(caller.dli_fname, "libsherd"))
+        return epoll_pwait(epfd, events, maxevents, timeout, NULL);
+    errno = EIO;
+    return -1;
+}
 
 static void describe(struct process *out)
 {
@@ -118,6 +136,18 @@ static void cycle(struct sherd_embedded_options options)
     CHECK(sherd_embedded_stop(node) == 0);
 }
 
+static void fail(struct sherd_embedded_options options)
+{
+    struct sherd_embedded *node = serve(&options);
+
+    waits_fail = true;
+    while (sherd_embedded_await(node, 0) == 0)
+        usleep(POLL_US);
+    CHECK(sherd_embedded_stop(node) == -EIO);
+    waits_fail = false;
+    CHECK(sherd_embedded_stop(serve(&options)) == 0);
+}
+
 static void join(struct sherd_embedded_options options, const char *seeds)
 {
     options.join = seeds;
@@ -159,6 +189,8 @@ int main(int argc, const char **argv)
     describe(&before);
     if (strcmp(argv[1], "cycle") == 0)
         cycle(options);
+    else if (strcmp(argv[1], "fail") == 0)
+        fail(options);
     else if (strncmp(argv[1], "join=", strlen("join=")) == 0)
         join(options, argv[1] + strlen("join="));
     else
