@@ -10,7 +10,7 @@ void cli_print_survival(const struct sherd_location *l)
     char text[CLI_COUNT_TEXT];
 
     if (l->survives < 0)
-        puts("that is said of the entry that names the value, not of its chunks, which lie "
+        puts("these are the shards of the entry that names the value, not of its chunks, which lie "
              "elsewhere");
     else
         printf("%u of %u shards held, %u needed: readable after the loss of %s\n", l->shards,
