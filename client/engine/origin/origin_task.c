@@ -185,6 +185,13 @@ static void hand_over(struct origin_task *t)
 
 /* ---- the kind ---- */
 
+/* A refresh needs an origin, and a write must not go round one that is written to. */
+static bool is_unsupported(const struct sherd_op *op, const struct sherd_namespace *ns)
+{
+    if (op->kind == SHERD_OP_REFRESH) return ns->origin[0] == '\0';
+    return op->skip_origin && !is_read(op) && ns->write_mode != SHERD_WRITE_NONE;
+}
+
 static void start(struct sherd_task *task)
 {
     struct origin_task *t = (struct origin_task *)task;
@@ -193,7 +200,7 @@ static void start(struct sherd_task *task)
 
     if (!ns) {
         finish(t, SHERD_NO_NAMESPACE);
-    } else if (ns->origin[0] == '\0' && task->op->kind == SHERD_OP_REFRESH) {
+    } else if (is_unsupported(task->op, ns)) {
         finish(t, SHERD_UNSUPPORTED);
     } else if (ns->origin[0] == '\0') { /* it was removed while the task waited */
         attempt(t, true);
@@ -204,8 +211,6 @@ static void start(struct sherd_task *task)
         fetch(t);
     } else if (ns->write_mode == SHERD_WRITE_NONE) {
         attempt(t, task->op->skip_origin);
-    } else if (task->op->skip_origin) { /* the origin would never get it */
-        finish(t, SHERD_UNSUPPORTED);
     } else {
         hand_over(t);
     }
