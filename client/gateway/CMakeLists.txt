@@ -1,5 +1,5 @@
 # sherd-gateway. It reaches the cluster only through the public library.
-file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c ../daemon/*.c ../metrics/*.c)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c ../daemon/*.c ../metrics/*.c ../report/*.c)
 list(FILTER sources EXCLUDE REGEX "/main\\.c$")
 add_library(sherd_gateway_core STATIC ${sources} # also for tests
   ../base/clock.c ../base/conf.c ../base/conf_values.c
@@ -10,7 +10,7 @@ target_link_libraries(sherd_gateway_core
   PUBLIC sherd PkgConfig::BSD PkgConfig::JANSSON PkgConfig::LUA PkgConfig::MD PkgConfig::MHD
     PkgConfig::CJOSE PkgConfig::CONFUSE PkgConfig::CURL PkgConfig::GNUTLS
     PkgConfig::CRYPTO PkgConfig::EXPAT PkgConfig::ISAL PkgConfig::SODIUM PkgConfig::SYSTEMD
-    Threads::Threads m
+    PkgConfig::SQLITE Threads::Threads m
   PRIVATE sherd_flags)
 
 add_executable(sherd_gateway main.c)

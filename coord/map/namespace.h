@@ -71,6 +71,7 @@ struct sherd_namespace {
     uint8_t pool;             /* the pool whose nodes hold it; 0: `default`, which has all nodes */
     uint8_t hot_percent;      /* on disk: the share of a node's memory for its hot shards */
     uint8_t write_mode;       /* enum sherd_write_mode */
+    uint8_t search;           /* 1: gateways keep a full-text index of its values */
     uint32_t value_bytes_max; /* 0: as large as any */
     uint64_t ttl_ms;          /* of what is written without one; 0: it never expires */
     uint64_t quota_bytes;     /* bounds the sum of its data shards on all nodes; 0: no quota */
@@ -90,7 +91,8 @@ enum sherd_namespace_rule {
     SHERD_RULE_HOT = 256,
     SHERD_RULE_ORIGIN = 512,
     SHERD_RULE_WRITE_MODE = 1024,
-    SHERD_RULES_ALL = 2047,
+    SHERD_RULE_SEARCH = 2048,
+    SHERD_RULES_ALL = 4095,
 };
 
 struct sherd_namespaces {

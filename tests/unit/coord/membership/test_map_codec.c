@@ -367,7 +367,7 @@ static struct patch {
     {"a store that sheds parity",         67, -EBADMSG, false, 1    },
     {"an unknown tier",                   68, -EBADMSG, false, 2    },
     {"more shards needed than there are", 69, -EBADMSG, false, 33   },
-    {"a name with a capital",             97, -EBADMSG, false, 'D'  },
+    {"a name with a capital",             98, -EBADMSG, false, 'D'  },
     {"a partition that is not lost",      8,  0,        true,  0    },
     {"an unknown flag",                   8,  -EBADMSG, true,  8    },
     {"no open epoch",                     9,  -EBADMSG, true,  0    },
@@ -430,7 +430,7 @@ static void a_slot_beyond_the_limit_is_refused(void **state)
 static void one_more_than_the_limit_is_refused(void **state)
 {
     static const uint8_t epoch[8 + 2 * 6] = {200, 0, 0, 0, 3}; /* voters: slots 0 and 1 */
-    const size_t endpoint = 58 + 46 + 17, partition = 10 + 3 * 6;
+    const size_t endpoint = 58 + 47 + 17, partition = 10 + 3 * 6;
     struct sherd_partition *p = &made->partitions[0];
 
     (void)state;
