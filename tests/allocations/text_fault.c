@@ -10,6 +10,8 @@
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
 ssize_t __real_getline(char **line, size_t *size, FILE *file);
 FILE *__real_open_memstream(char **text, size_t *size);
+char *__real_realpath(const char *path, char *out);
+char *__wrap_realpath(const char *path, char *out);
 int __wrap_asprintf(char **out, const char *format, ...) __attribute__((format(printf, 2, 3)));
 ssize_t __wrap_getline(char **line, size_t *size, FILE *file);
 FILE *__wrap_open_memstream(char **text, size_t *size);
@@ -38,5 +40,11 @@ ssize_t __wrap_getline(char **line, size_t *size, FILE *file)
 FILE *__wrap_open_memstream(char **text, size_t *size)
 {
     return alloc_fault_takes(HERE) ? NULL : __real_open_memstream(text, size);
+}
+
+/* It allocates only if the caller gives it no buffer. */
+char *__wrap_realpath(const char *path, char *out)
+{
+    return !out && alloc_fault_takes(HERE) ? NULL : __real_realpath(path, out);
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
