@@ -146,7 +146,7 @@ bool sherd_namespaces_can_change(const struct sherd_membership *m, const bool *a
 /* Of all rules, only the expiry and a lower limit on values apply to what etcd keeps. */
 static bool are_raft_rules(const struct sherd_namespace *ns)
 {
-    return ns->pool == 0 && !ns->compress && !ns->ordered && !ns->shed_parity &&
+    return ns->pool == 0 && !ns->compress && !ns->ordered && !ns->shed_parity && !ns->search &&
            ns->min_shards == 0 && ns->hot_percent == 0 && ns->origin[0] == '\0' &&
            ns->quota_bytes == 0 && ns->value_bytes_max <= SHERD_RAFT_VALUE_BYTES_MAX;
 }
@@ -196,7 +196,7 @@ static enum sherd_reason refuse(struct sherd_membership *m,
     if (change->action < SHERD_NAMESPACE_CREATE || change->action > SHERD_NAMESPACE_DROP ||
         !sherd_namespace_is_name(ns->name) || ns->value_bytes_max > SHERD_LARGE_BYTES_MAX ||
         ns->compress > 1 || ns->kind > SHERD_CACHE || ns->evict > SHERD_EVICT_FIFO ||
-        ns->shed_parity > 1 || ns->ordered > 1 || ns->quota_bytes > INT64_MAX ||
+        ns->shed_parity > 1 || ns->ordered > 1 || ns->search > 1 || ns->quota_bytes > INT64_MAX ||
         (change->rules & ~SHERD_RULES_ALL) != 0)
         return SHERD_REASON_BAD;
     if (m->map->version == 0 || m->change.action != 0 || sherd_takeover_is_under_way(m))

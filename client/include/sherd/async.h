@@ -27,6 +27,7 @@ struct sherd_ns_rules {
     bool is_ordered;
     bool has_origin; /* never so for a reserved key space */
     enum sherd_ns_write write;
+    bool is_searchable; /* never so for a reserved key space */
 };
 
 /* The rules of a namespace (0: the client's) by the newest map that the client has. Returns false
