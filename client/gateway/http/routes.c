@@ -29,15 +29,15 @@ static const struct route {
     const char *kind; /* its label in the metrics */
 } routes[] = {
   /* clang-format off */
-    {"GET",    NAMESPACE "/keys/{key}", "",                    &http_get_value,
+    {"GET",    NAMESPACE "/keys/{key}", "key",                 &http_get_value,
      SCOPE_KEY, SHERD_ROLE_READER, "get_value"},
-    {"PUT",    NAMESPACE "/keys/{key}", "ttl",                 &http_put_value,
+    {"PUT",    NAMESPACE "/keys/{key}", "key ttl keep",        &http_put_value,
      SCOPE_KEY, SHERD_ROLE_WRITER, "put_value"},
-    {"DELETE", NAMESPACE "/keys/{key}", "",                    &http_delete_value,
+    {"DELETE", NAMESPACE "/keys/{key}", "key",                 &http_delete_value,
      SCOPE_KEY, SHERD_ROLE_WRITER, "delete_value"},
     {"GET",    NAMESPACE "/keys",       "prefix limit cursor", &http_list_keys,
      SCOPE_KEYS, SHERD_ROLE_READER, "list_keys"},
-    {"GET",    NAMESPACE "/where/{key}", "",                   &http_get_where,
+    {"GET",    NAMESPACE "/where/{key}", "key",                &http_get_where,
      SCOPE_KEY, SHERD_ROLE_READER, "get_where"},
     {"GET",    NAMESPACE "/alloc/{key}", "",                   &http_get_alloc,
      SCOPE_KEY, SHERD_ROLE_READER, "get_alloc"},
@@ -159,9 +159,16 @@ static const struct route *find_route(struct http_request *r, const char *method
     return found;
 }
 
-static bool read_key(struct http_request *r, struct sherd_bytes encoded)
+/* Browsers drop the segments "." and ".." from a path, so a key may be in the query instead. */
+static bool read_key(struct http_request *r, struct sherd_bytes in_path)
 {
-    if (!http_percent_decode(encoded, false, &r->key))
+    struct sherd_bytes in_query;
+    bool is_in_query = http_query_find(r->query, "key", &in_query);
+
+    if (is_in_query && in_path.size != 0)
+        return http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
+                         "the key may be in the path or in the query, but not in both");
+    if (!http_percent_decode(is_in_query ? in_query : in_path, is_in_query, &r->key))
         return http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
                          "the key is not correctly percent-encoded");
     if (r->key.has_failed) return http_fail_outcome(r, SHERD_NO_MEMORY);
