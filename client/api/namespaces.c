@@ -32,7 +32,8 @@ _Static_assert((int)SHERD_NS_COMPRESS == (int)SHERD_RULE_COMPRESS &&
                    (int)SHERD_NS_POOL == (int)SHERD_RULE_POOL &&
                    (int)SHERD_NS_HOT == (int)SHERD_RULE_HOT &&
                    (int)SHERD_NS_ORIGIN == (int)SHERD_RULE_ORIGIN &&
-                   (int)SHERD_NS_WRITE == (int)SHERD_RULE_WRITE_MODE,
+                   (int)SHERD_NS_WRITE == (int)SHERD_RULE_WRITE_MODE &&
+                   (int)SHERD_NS_SEARCH == (int)SHERD_RULE_SEARCH,
                "rules have the same bits");
 _Static_assert((int)SHERD_NS_NAME_SIZE == (int)SHERD_NAMESPACE_BYTES_MAX, "names are as long");
 _Static_assert((int)SHERD_NS_ORIGIN_SIZE == (int)SHERD_ORIGIN_BYTES_MAX, "URLs are as long");
@@ -81,6 +82,7 @@ int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], siz
                                 .shards_needed = sherd_namespace_min_shards(ns),
                                 .quota_bytes = ns->quota_bytes,
                                 .hot_percent = ns->hot_percent,
+                                .search = ns->search != 0,
                                 .write = (enum sherd_ns_write)ns->write_mode,
                                 .engine = (enum sherd_ns_engine)ns->strategy,
                                 .order = ns->ordered ? SHERD_NS_BY_BYTES : SHERD_NS_UNORDERED};
@@ -282,6 +284,7 @@ static int describe(const struct sherd_ns *ns, uint8_t action, uint16_t rules,
                .strategy = (uint8_t)ns->engine,
                .ordered = is_ordered(ns),
                .hot_percent = ns->hot_percent,
+               .search = ns->search,
                .write_mode = (uint8_t)ns->write,
                .value_bytes_max = ns->value_max,
                .ttl_ms = ns->ttl_ms,

@@ -23,12 +23,14 @@ bool sherd_ns_rules(struct sherd_client *c, uint32_t ns, struct sherd_ns_rules *
         .is_ordered = found->ordered != 0,
         .has_origin = found->origin[0] != '\0',
         .write = (enum sherd_ns_write)found->write_mode,
+        .is_searchable = found->search != 0,
     };
     if (sherd_ns_is_reserved(ns)) {
         out->number |= SHERD_NS_RESERVED;
         out->value_max = SHERD_VALUE_MAX;
         out->ttl_ms = 0;
         out->has_origin = false;
+        out->is_searchable = false;
         out->write = SHERD_NS_WRITE_NONE;
     }
     return true;

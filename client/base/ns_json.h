@@ -28,7 +28,7 @@ static inline json_t *sherd_ns_json(const struct sherd_ns *ns)
 {
     return json_pack(
         "{s:s, s:s, s:s, s:s, s:b, s:i, s:i, s:s, s:I, s:I, s:s, s:i, s:I, s:b, s:i, s:s?, s:s, "
-        "s:s}",
+        "s:s, s:b}",
         "name", ns->name, "engine", sherd_ns_words.engines[ns->engine], "kind",
         sherd_ns_words.kinds[ns->kind], "evict", sherd_ns_words.policies[ns->evict], "shed_parity",
         (int)ns->shed_parity, "k", (int)ns->k, "m", (int)ns->m, "compress",
@@ -37,7 +37,8 @@ static inline json_t *sherd_ns_json(const struct sherd_ns *ns)
         sherd_ns_words.tiers[ns->tier - SHERD_NS_DISK], "min_shards", (int)ns->shards_needed,
         "quota_bytes", (json_int_t)ns->quota_bytes, "ordered", ns->order == SHERD_NS_BY_BYTES,
         "hot_percent", (int)ns->hot_percent, "origin", ns->origin[0] != '\0' ? ns->origin : NULL,
-        "write", sherd_ns_words.write_modes[ns->write], "pool", ns->pool);
+        "write", sherd_ns_words.write_modes[ns->write], "pool", ns->pool, "search",
+        (int)ns->search);
 }
 
 /* One that writes through may have written behind before. */

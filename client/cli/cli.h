@@ -100,6 +100,10 @@ enum cli_option {
     CLI_ENGINE,
     CLI_ORDERED,
     CLI_DELIMITER,
+    CLI_SEARCH,
+    CLI_URL,
+    CLI_CURSOR,
+    CLI_CA,
 };
 
 /* A set of options, with one bit for each. options.c asserts that it is wide enough. */
@@ -137,9 +141,10 @@ struct cli_options {
     uint64_t max_disk_bytes, quota_bytes;
     const char *zone; /* NULL: not given */
     uint64_t weight;
-    const char *endpoint;      /* NULL: not given */
-    const char *pool, *policy; /* NULL: not given */
-    const char *node_ids;      /* the text of --nodes, which is a list for a pool */
+    const char *endpoint;                   /* NULL: not given */
+    const char *pool, *policy;              /* NULL: not given */
+    const char *node_ids;                   /* the text of --nodes, which is a list for a pool */
+    const char *search, *url, *cursor, *ca; /* NULL: not given */
     bool active;
     bool no_wait;
     struct cli_attributes attributes;

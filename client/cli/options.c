@@ -174,6 +174,14 @@ static const struct row {
                      "keep an index of the keys in their order (default: on for stores)"},
     [CLI_DELIMITER] = {"delimiter", TEXT, FIELD(delimiter), 0, 0, "TEXT",
                        "show keys that contain it as one common prefix, like a folder"},
+    [CLI_SEARCH] = {"search", TEXT, FIELD(search), 0, 0, "on|off",
+                    "gateways index the text of its values, for 'sherd search' (default: off)"},
+    [CLI_URL] = {"url", TEXT, FIELD(url), 0, 0, "URL",
+                 "of the gateway (default: $SHERD_GATEWAY_URL, or the local cluster's)"},
+    [CLI_CURSOR] = {"cursor", TEXT, FIELD(cursor), 0, 0, "TEXT",
+                    "go on where an earlier search with the same query ended"},
+    [CLI_CA] = {"ca", PATH, FIELD(ca), 0, 0, "FILE",
+                "trust this certificate authority (default: the cluster's, or the system's)"},
 };
 /* clang-format on */
 
@@ -189,6 +197,7 @@ static const char *const choices[LEN(rows)] = {
     [CLI_WRITE] = "through|behind|none",
     [CLI_SHED_PARITY] = "on|off",
     [CLI_ORDERED] = "on|off",
+    [CLI_SEARCH] = "on|off",
     [CLI_POLICY] = "rendezvous|round-robin|random|least-used|two-choices",
     [CLI_TIER] = "disk|memory",
     [CLI_ROLE] = "reader|writer|gateway|admin|node",

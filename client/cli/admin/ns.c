@@ -86,6 +86,7 @@ static void print_row(const struct sherd_ns *ns, uint64_t default_ttl_ms)
            ns->order == SHERD_NS_BY_BYTES ? "yes" : "no");
     if (strcmp(ns->pool, "default") != 0) printf("  pool %s\n", ns->pool);
     if (ns->hot_percent != 0) printf("  hot shards in %u%% of memory\n", ns->hot_percent);
+    if (ns->search) puts("  searchable");
     if (ns->origin[0] != '\0')
         printf("  origin %s, write %s\n", ns->origin, sherd_ns_words.write_modes[ns->write]);
 }
@@ -206,6 +207,17 @@ static int choose_order(const struct cli *cli, struct sherd_ns *ns)
     return code;
 }
 
+/* 0, or an exit code. */
+static int choose_search(const struct cli *cli, struct sherd_ns *ns)
+{
+    unsigned is_on = ns->search;
+    int code =
+        cli->options.search ? pick(cli, "search", cli->options.search, switches, 2, &is_on) : 0;
+
+    ns->search = is_on != 0;
+    return code;
+}
+
 static bool is_on_disk(const struct sherd_ns *ns)
 {
     return ns->tier == SHERD_NS_DEFAULT_TIER ? ns->kind == SHERD_NS_STORE
@@ -304,6 +316,7 @@ static int check_raft(const struct cli *cli)
         {CLI_WRITE,       "write"      },
         {CLI_POOL,        "pool"       },
         {CLI_HOT,         "hot"        },
+        {CLI_SEARCH,      "search"     },
     };
     cli_option_set given = cli->options.given;
 
@@ -372,6 +385,7 @@ static int choose(const struct cli *cli, struct sherd_ns *ns)
     if (given & CLI_TAKES(DEFAULT_TTL)) ns->ttl_ms = cli->options.default_ttl_s * MS;
     if (given & CLI_TAKES(QUOTA)) ns->quota_bytes = cli->options.quota_bytes;
     code = choose_hot(cli, ns);
+    if (code == 0) code = choose_search(cli, ns);
     if (code == 0) code = choose_pool(cli, ns);
     return code != 0 ? code : choose_origin(cli, ns);
 }
@@ -439,6 +453,7 @@ static unsigned rules_of(cli_option_set given)
            (given & CLI_TAKES(QUOTA) ? SHERD_NS_QUOTA : 0u) |
            (given & CLI_TAKES(ORDERED) ? SHERD_NS_ORDER : 0u) |
            (given & CLI_TAKES(POOL) ? SHERD_NS_POOL : 0u) |
+           (given & CLI_TAKES(SEARCH) ? SHERD_NS_SEARCH : 0u) |
            (given & CLI_TAKES(HOT) ? SHERD_NS_HOT : 0u) |
            (given & CLI_TAKES(ORIGIN) ? SHERD_NS_ORIGIN | SHERD_NS_WRITE : 0u) |
            (given & CLI_TAKES(WRITE) ? SHERD_NS_WRITE : 0u);
@@ -598,7 +613,7 @@ const struct cli_command cli_ns_create = {
                CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) | CLI_TAKES(SHED_PARITY) |
                CLI_TAKES(TIER) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA) | CLI_TAKES(ENGINE) |
                CLI_TAKES(HOT) | CLI_TAKES(ORIGIN) | CLI_TAKES(WRITE) | CLI_TAKES(ORDERED) |
-               CLI_TAKES(POOL),
+               CLI_TAKES(POOL) | CLI_TAKES(SEARCH),
     .words_min = 1,
     .words_max = 1,
     .run = run_create,
@@ -616,7 +631,8 @@ const struct cli_command cli_ns_set = {
         "  sherd ns set logs --quota 20GiB\n",
     .options = CLI_TAKES(MAX_VALUE) | CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) |
                CLI_TAKES(SHED_PARITY) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA) | CLI_TAKES(HOT) |
-               CLI_TAKES(ORIGIN) | CLI_TAKES(WRITE) | CLI_TAKES(ORDERED) | CLI_TAKES(POOL),
+               CLI_TAKES(ORIGIN) | CLI_TAKES(WRITE) | CLI_TAKES(ORDERED) | CLI_TAKES(POOL) |
+               CLI_TAKES(SEARCH),
     .words_min = 1,
     .words_max = 1,
     .run = run_set,

@@ -644,6 +644,7 @@ struct sherd_ns {
     enum sherd_ns_write write;
     char origin[SHERD_NS_ORIGIN_SIZE]; /* the URL from which misses are fetched; empty: none */
     char pool[SHERD_NS_NAME_SIZE];     /* pools.h; empty: `default`. An unknown one is NOT_FOUND */
+    bool search; /* gateways keep a full-text index of its values; not with the engine RAFT */
 };
 
 /* The members of struct sherd_ns that sherd_ns_set() can change. */
@@ -659,6 +660,7 @@ enum sherd_ns_rule {
     SHERD_NS_HOT = 256,
     SHERD_NS_ORIGIN = 512,
     SHERD_NS_WRITE = 1024,
+    SHERD_NS_SEARCH = 2048,
 };
 
 /* All there are, as the newest map the client has says. Waits for one; after a pause, up to 0.4 s
