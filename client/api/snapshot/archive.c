@@ -17,7 +17,7 @@ enum {
     HEAD_BYTES = 23, /* of a record */
     CRC_BYTES = 4,
     RULES_BYTES = SHERD_NS_NAME_SIZE + 30, /* without what only some namespaces have */
-    RULES_BYTES_MAX = RULES_BYTES + 2 + SHERD_NS_ORIGIN_SIZE,
+    RULES_BYTES_MAX = RULES_BYTES + 3 + SHERD_NS_ORIGIN_SIZE,
     KEY_BYTES_MAX = SHERD_RESERVED_MARK_BYTES + SHERD_RESERVED_KEY_MAX,
     RECORD_BYTES_MAX =
         HEAD_BYTES + KEY_BYTES_MAX + SHERD_ATTRIBUTES_MAX + SHERD_VALUE_MAX + CRC_BYTES,
@@ -44,9 +44,10 @@ static struct sherd_bytes encode_rules(const struct sherd_ns *ns, uint8_t out[RU
     at = sherd_bytes_put(at, (struct sherd_bytes){small, sizeof(small)});
     at = sherd_bytes_put_u32(at, ns->value_max);
     at = sherd_bytes_put_u64(sherd_bytes_put_u64(at, ns->ttl_ms), ns->quota_bytes);
-    if (ns->hot_percent != 0 || ns->origin[0] != '\0') {
+    if (ns->hot_percent != 0 || ns->origin[0] != '\0' || ns->search) {
         at = sherd_bytes_put_u8(sherd_bytes_put_u8(at, ns->hot_percent), (uint8_t)ns->write);
         at = sherd_bytes_put(at, (struct sherd_bytes){ns->origin, sizeof(ns->origin)});
+        at = sherd_bytes_put_u8(at, ns->search);
     }
     return (struct sherd_bytes){out, (size_t)(at - out)};
 }
@@ -188,6 +189,7 @@ static bool decode_rules(struct sherd_bytes data, struct sherd_ns *ns)
         ns->write = (enum sherd_ns_write)take_at_most(&in, SHERD_NS_WRITE_BEHIND);
         sherd_bytes_put((uint8_t *)ns->origin, sherd_bytes_take(&in, sizeof(ns->origin)));
         sherd_bytes_require(&in, ns->origin[sizeof(ns->origin) - 1] == '\0');
+        ns->search = take_at_most(&in, 1);
     }
     return !in.broken && ns->name[sizeof(ns->name) - 1] == '\0' &&
            sherd_namespace_is_name(ns->name);

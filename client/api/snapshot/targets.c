@@ -142,6 +142,7 @@ static int set_rules(struct sherd_targets *t, struct sherd_ns wanted)
     if (ns->value_max != wanted.value_max) rules |= SHERD_NS_VALUE_MAX;
     if (ns->ttl_ms != wanted.ttl_ms) rules |= SHERD_NS_TTL;
     if (ns->quota_bytes != wanted.quota_bytes) rules |= SHERD_NS_QUOTA;
+    if (ns->engine == SHERD_NS_EC && ns->search != wanted.search) rules |= SHERD_NS_SEARCH;
     if (wanted.engine == SHERD_NS_EC && ns->order != wanted.order) rules |= SHERD_NS_ORDER;
     if (ns->tier == SHERD_NS_MEMORY) {
         wanted.hot_percent = 0;
