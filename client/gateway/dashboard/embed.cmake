@@ -1,0 +1,18 @@
+# A script. It writes FILES to TABLE as C: the bytes of each file, and then the array `files`.
+set(type.html "text/html")
+set(type.css "text/css")
+set(type.js "text/javascript")
+set(type.svg "image/svg+xml")
+
+set(arrays "")
+set(rows "")
+foreach(path IN LISTS FILES)
+  get_filename_component(name ${path} NAME)
+  get_filename_component(extension ${path} LAST_EXT)
+  string(MAKE_C_IDENTIFIER file_${name} array)
+  file(READ ${path} bytes HEX)
+  string(REGEX REPLACE "(..)" "0x\\1," bytes "${bytes}")
+  string(APPEND arrays "static unsigned char ${array}[] = {${bytes}};\n")
+  string(APPEND rows "{\"${name}\", \"${type${extension}}\", ${array}, sizeof(${array})},\n")
+endforeach()
+file(WRITE ${TABLE} "${arrays}static const struct file files[] = {\n${rows}};\n")

@@ -1,0 +1,78 @@
+// Requests to the gateway's HTTP API, with the secret of the user who signed in. The secret is kept
+// for this tab only, and is never a cookie, so no other page can make the browser send it.
+
+const SECRET = "sherd.authorization";
+const TIMEOUT_MS = 60000;
+
+// It fires "refused", with the ApiError as `detail`, when the gateway answers 401.
+export const events = new EventTarget();
+
+export class ApiError extends Error {
+  constructor(status, code, message) {
+    super(message);
+    this.status = status; // 0 if there was no reply
+    this.code = code;
+  }
+}
+
+export function setAuthorization(header) {
+  if (header) sessionStorage.setItem(SECRET, header);
+  else sessionStorage.removeItem(SECRET);
+}
+
+export function hasAuthorization() {
+  return sessionStorage.getItem(SECRET) !== null;
+}
+
+// "?a=1&b=2" without the members that are null, undefined or empty, or "" if none is left.
+export function queryString(query) {
+  const pairs = Object.entries(query ?? {}).filter(([, value]) => (value ?? "") !== "");
+  return pairs.length > 0 ? `?${new URLSearchParams(pairs)}` : "";
+}
+
+async function errorOf(response) {
+  const error = (await response.json().catch(() => null))?.error;
+  return new ApiError(response.status, error?.code ?? "HTTP",
+    error?.message ?? `the gateway answered with status ${response.status}`);
+}
+
+// Returns the Response if its status is 2xx, and throws an ApiError otherwise.
+export async function request(method, path, { query, json, body, headers, signal } = {}) {
+  const authorization = sessionStorage.getItem(SECRET);
+  const timeout = AbortSignal.timeout(TIMEOUT_MS);
+  let response;
+  try {
+    // The path is relative, so that a proxy may serve the gateway under a prefix.
+    response = await fetch(`.${path}${queryString(query)}`, {
+      method,
+      body: json === undefined ? body : JSON.stringify(json),
+      headers: {
+        ...(json !== undefined && { "Content-Type": "application/json" }),
+        ...(authorization && { Authorization: authorization }),
+        ...headers,
+      },
+      cache: "no-store",
+      signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
+    });
+  } catch (error) {
+    if (signal?.aborted) throw error;
+    throw new ApiError(0, "UNREACHABLE", method === "GET" ? "the gateway does not answer"
+      : "the gateway did not answer, so the request may or may not have taken effect");
+  }
+  if (response.ok) return response;
+  const error = await errorOf(response);
+  if (error.status === 401 && authorization === sessionStorage.getItem(SECRET)) {
+    events.dispatchEvent(new CustomEvent("refused", { detail: error }));
+  }
+  throw error;
+}
+
+// Like request(), but returns the reply's JSON, or null if it has no body.
+export async function call(method, path, options) {
+  const text = await (await request(method, path, options)).text();
+  return text === "" ? null : JSON.parse(text);
+}
+
+export function get(path, options) {
+  return call("GET", path, options);
+}

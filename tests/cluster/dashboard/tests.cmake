@@ -1,0 +1,7 @@
+# The dashboard in headless Chromium. Each test_NAME.py is the test cluster.dashboard_NAME.
+file(GLOB modules CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/test_*.py)
+foreach(module IN LISTS modules)
+  string(REGEX REPLACE ".*/test_(.*)\\.py" "\\1" name ${module})
+  sherd_add_command(cluster.dashboard_${name} LONG BUSY SECONDS 40 TIMEOUT 600
+    COMMAND ${CMAKE_CURRENT_LIST_DIR}/dashboard.sh test_${name})
+endforeach()
