@@ -129,7 +129,8 @@ void http_reply(struct http_request *r, unsigned status, struct MHD_Response *re
     count_request(r);
     /* Anybody can store a web page as a value. It must not run with the gateway's origin. */
     http_reply_header(r, "X-Content-Type-Options", "nosniff");
-    http_reply_header(r, "Content-Security-Policy", "sandbox; default-src 'none'");
+    http_reply_header(r, "Content-Security-Policy", "%s",
+                      r->policy ? r->policy : "sandbox; default-src 'none'");
     http_reply_header(r, "Cross-Origin-Resource-Policy", "same-origin");
     http_reply_header(r, MHD_HTTP_HEADER_CACHE_CONTROL, "no-cache");
 }

@@ -46,7 +46,8 @@ struct http_request {
     const char *known_ns;       /* NULL until the namespace in its path is known to exist */
     enum sherd_outcome failure; /* SHERD_OK: the status tells the outcome */
 
-    bool has_written; /* so its reply must not be refused for its size */
+    const char *policy; /* its reply's Content-Security-Policy; NULL: nothing may run */
+    bool has_written;   /* so its reply must not be refused for its size */
     bool is_transfer;
 };
 

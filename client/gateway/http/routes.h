@@ -9,6 +9,7 @@ extern const struct http_handler http_put_value, http_delete_value; /* upload.c 
 extern const struct http_handler http_list_keys;                    /* listing.c */
 extern const struct http_handler http_stream_changes;               /* changes.c */
 extern const struct http_handler http_get_stats, http_get_nodes;    /* survey.c */
+extern const struct http_handler http_get_dashboard;                /* dashboard.c */
 extern const struct http_handler http_get_openapi;                  /* openapi.c */
 extern const struct http_handler http_get_where, http_get_alloc;    /* admin/where.c */
 extern const struct http_handler http_get_context;                  /* admin/context.c */
