@@ -20,7 +20,7 @@ static void report_health(struct http_request *r) { http_reply_empty(r, MHD_HTTP
 
 static const struct http_handler http_get_health = {.run = report_health};
 
-/* openapi.json describes the same routes. GET stands for HEAD too. */
+/* openapi.json describes the same routes, except the dashboard's. GET stands for HEAD too. */
 static const struct route {
     const char *method, *path, *parameters;
     const struct http_handler *handler;
@@ -85,6 +85,10 @@ static const struct route {
      SCOPE_PUBLIC, SHERD_ROLE_NONE, "get_health"},
     {"GET",    "/openapi.json",         "",                    &http_get_openapi,
      SCOPE_PUBLIC, SHERD_ROLE_NONE, "get_openapi"},
+    {"GET",    "/",                     "",                    &http_get_dashboard,
+     SCOPE_PUBLIC, SHERD_ROLE_NONE, "get_dashboard"},
+    {"GET",    "/dashboard/{key}",      "",                    &http_get_dashboard,
+     SCOPE_PUBLIC, SHERD_ROLE_NONE, "get_dashboard"},
   /* clang-format on */
 };
 
@@ -104,14 +108,15 @@ static bool is_origin_of(const char *origin, const char *scheme, const char *hos
 
 /* A browser can reach loopback on behalf of any page. Host shows a page whose name was rebound to
  * this machine, which matters where being on this machine is all that admits a client. Origin shows
- * a script or form, and Sec-Fetch-Site an image, frame or link. */
-static bool check_origin(struct http_request *r)
+ * a script or form, and Sec-Fetch-Site an image, frame or link. Any page may link to the dashboard,
+ * whose own policy keeps it out of frames. */
+static bool check_origin(struct http_request *r, struct sherd_bytes path)
 {
     const struct gateway *gateway = r->server->gateway;
     bool is_local = !gateway->users && !gateway->is_exposed;
     const char *host = http_request_header(r, MHD_HTTP_HEADER_HOST);
     const char *origin = http_request_header(r, MHD_HTTP_HEADER_ORIGIN);
-    const char *site = http_request_header(r, "Sec-Fetch-Site");
+    const char *site = http_text_is(path, "/") ? NULL : http_request_header(r, "Sec-Fetch-Site");
 
     if (is_local && host && !http_host_is_loopback(host) && !is_on_unix_socket(r))
         return http_fail(r, MHD_HTTP_FORBIDDEN, "FORBIDDEN_HOST",
@@ -222,7 +227,7 @@ void http_route(struct http_request *r)
     r->query = http_text(r->web.target);
 
     struct sherd_bytes path = http_split(&r->query, '?');
-    if (!read_length(r) || !check_origin(r)) return;
+    if (!read_length(r) || !check_origin(r, path)) return;
 
     const struct route *route = find_route(r, method, path, &ns, &key);
     if (!route) return;
