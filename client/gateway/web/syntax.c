@@ -72,9 +72,10 @@ bool http_path_matches(const char *pattern, struct sherd_bytes path, struct sher
 
     *ns = *key = (struct sherd_bytes){0};
     while (!http_text_is(wanted, "{key}")) {
+        size_t left = wanted.size;
         struct sherd_bytes name = http_split(&wanted, '/');
 
-        if (wanted.size == 0) return http_bytes_equal(name, path);
+        if (name.size == left) return http_bytes_equal(name, path);
 
         size_t size = path.size;
         struct sherd_bytes segment = http_split(&path, '/');
