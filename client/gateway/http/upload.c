@@ -5,6 +5,7 @@
  * large value. From then on it is passed on part by part, as fast as the cluster takes it. */
 #include <inttypes.h>
 #include <sherd/async.h>
+#include <sherd/attributes.h>
 #include <string.h>
 
 #include "client/gateway/http/headers.h"
@@ -18,6 +19,7 @@ struct upload {
     struct gateway_buffer attributes;
     struct sherd_upload *large;
     uint64_t size_max;
+    bool keeps_ttl, keeps_attributes;
     bool is_complete; /* the whole body has arrived */
 };
 
@@ -48,15 +50,37 @@ static void make_conditional(struct http_request *r)
     }
 }
 
+/* The write names the version of `old`, so nothing that is kept can be out of date. */
+static void keep(struct http_request *r, const struct sherd_value *old)
+{
+    struct upload *u = r->state;
+    struct sherd_bytes type;
+
+    if (u->keeps_ttl) u->write.expires_ms = old->expires_ms != 0 ? old->expires_ms : UINT64_MAX;
+    if (!u->keeps_attributes) return;
+    if (sherd_attributes_find(old->attributes, SHERD_ATTRIBUTE_REDIS_TYPE, &type)) {
+        http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
+                  "the key holds a Redis hash, which only Redis commands can change");
+        return;
+    }
+    gateway_buffer_add(&u->attributes, old->attributes.data, old->attributes.size);
+    if (u->attributes.has_failed) http_fail_outcome(r, SHERD_NO_MEMORY);
+    u->write.attributes = http_view(&u->attributes);
+}
+
 static void on_looked(struct sherd_op *op)
 {
     struct http_request *r = op->context;
-    const struct sherd_version *version = op->outcome == SHERD_OK ? &op->result.version : NULL;
+    bool exists = op->outcome == SHERD_OK || op->outcome == SHERD_TOO_BIG;
+    const struct sherd_version *version = exists ? &op->result.version : NULL;
 
     if (!version && op->outcome != SHERD_NOT_FOUND)
         http_fail_outcome(r, op->outcome);
     else if (http_headers_judge(r, version, true) == HTTP_VERDICT_GO_ON)
         make_conditional(r);
+    if (r->web.status == 0) keep(r, &op->result);
+    sherd_value_fini(&op->result);
+    op->result = (struct sherd_value){0};
     http_request_resume(r);
 }
 
@@ -67,7 +91,8 @@ static void begin_write(struct http_request *r, enum sherd_op_kind kind)
     u->write.kind = kind;
     u->write.ns = r->ns;
     u->write.key = http_view(&r->key);
-    u->look.kind = SHERD_OP_LOOK;
+    u->look.kind = u->keeps_attributes ? SHERD_OP_GET : SHERD_OP_LOOK; /* LOOK brings none */
+    u->look.near_use = SHERD_NEAR_BYPASS;
     if (has_preconditions(r)) http_request_submit(r, &u->look, on_looked);
 }
 
@@ -80,6 +105,44 @@ static bool check_size(struct http_request *r, uint64_t size)
                      "the limit for a value in this namespace is %" PRIu64 " bytes", u->size_max);
 }
 
+static const char *parse_keep(struct http_request *r, struct sherd_bytes list)
+{
+    struct upload *u = r->state;
+    const char *match = http_request_header(r, MHD_HTTP_HEADER_IF_MATCH);
+    struct sherd_bytes ttl;
+
+    if (list.size != 0 && (!match || strcmp(match, "*") == 0))
+        return "'keep' needs If-Match with an ETag";
+    while (list.size != 0) {
+        struct sherd_bytes word = http_split(&list, ',');
+
+        if (http_text_is(word, "ttl"))
+            u->keeps_ttl = true;
+        else if (http_text_is(word, "attributes"))
+            u->keeps_attributes = true;
+        else
+            return "'keep' takes ttl, attributes, or both with a comma between them";
+    }
+    if (u->keeps_ttl && http_query_find(r->query, "ttl", &ttl))
+        return "keep=ttl cannot be combined with 'ttl'";
+    if (u->keeps_attributes && u->attributes.size != 0)
+        return "keep=attributes cannot be combined with Content-Type or Sherd-Meta- headers";
+    return NULL;
+}
+
+static bool read_keep(struct http_request *r)
+{
+    struct gateway_buffer list = {0};
+
+    if (http_request_parameter(r, "keep", &list)) {
+        const char *problem = parse_keep(r, http_view(&list));
+
+        if (problem) http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT", "%s", problem);
+    }
+    gateway_buffer_fini(&list);
+    return r->web.status == 0;
+}
+
 static void begin_put(struct http_request *r)
 {
     struct upload *u = r->state;
@@ -89,7 +152,7 @@ static void begin_put(struct http_request *r)
     sherd_ns_rules(r->server->client, r->ns, &rules);
     u->size_max = rules.value_max != 0 ? rules.value_max : SHERD_LARGE_MAX;
     if (!http_request_number(r, "ttl", 0, HTTP_TTL_MAX, &ttl) ||
-        !http_headers_get_attributes(r, &u->attributes) ||
+        !http_headers_get_attributes(r, &u->attributes) || !read_keep(r) ||
         (r->web.length != WEB_LENGTH_UNKNOWN && !check_size(r, r->web.length)))
         return;
     u->write.ttl_ms = ttl * 1000;
@@ -185,7 +248,6 @@ static void fini(struct http_request *r)
     struct upload *u = r->state;
 
     if (u->large) sherd_put_abandon(u->large);
-    sherd_value_fini(&u->look.result);
     sherd_value_fini(&u->write.result);
     gateway_buffer_fini(&u->attributes);
 }

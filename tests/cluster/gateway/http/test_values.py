@@ -30,6 +30,31 @@ class Values(Case):
         for method in ("GET", "DELETE"):
             self.assert_error(call(method, url), 404, "NOT_FOUND")
 
+    def test_a_write_keeps_the_expiry_and_the_attributes(self):
+        url = KEYS + "kept"
+        given = {"Content-Type": "text/csv", "Sherd-Meta-Owner": "Ada"}
+        match = {"If-Match": self.ok("PUT", url + "?ttl=900", b"old", given).headers["ETag"]}
+        for query, headers in (("keep=ttl", {}), ("keep=ttl", {"If-Match": "*"}),
+                               ("keep=all", match), ("keep=ttl&ttl=5", match),
+                               ("keep=attributes", {**match, **given})):
+            self.assert_error(call("PUT", f"{url}?{query}", b"", headers), 400, "BAD_ARGUMENT")
+        for value in (LARGE, b"new"):
+            stale = match
+            written = self.ok("PUT", url + "?keep=ttl,attributes", value, match)
+            match = {"If-Match": written.headers["ETag"]}
+            reply = self.ok("HEAD", url)
+            self.assertEqual({name: reply.headers[name] for name in given}, given)
+            self.assertIn(int(reply.headers["Sherd-TTL"]), range(700, 901))
+        self.assert_error(call("PUT", url + "?keep=ttl", b"", stale), 412, "CONDITION_FAILED")
+        self.assertEqual(self.ok("GET", url).body, b"new")
+
+    def test_a_key_may_be_in_the_query(self):
+        self.ok("PUT", KEYS + "?key=..", b"dots")
+        self.assertEqual(self.ok("GET", KEYS + "%2e%2e").body, b"dots")
+        self.assert_error(call("GET", KEYS + "a?key=.."), 400, "BAD_ARGUMENT", "both")
+        self.ok("DELETE", KEYS + "?key=..")
+        self.assert_error(call("GET", KEYS + "?key=.."), 404, "NOT_FOUND")
+
     def test_keys_are_any_bytes(self):
         key = b"a/../b+ \0\xff?%/"
         self.ok("PUT", KEYS + urllib.parse.quote(key, safe="/+"), b"")
