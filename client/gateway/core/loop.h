@@ -28,6 +28,8 @@ struct gateway {
     struct gateway_tokens *tokens; /* NULL: no token is accepted */
     struct gateway_meters *meters; /* NULL: no metrics are served */
     bool is_exposed;               /* it may listen beyond loopback */
+    const char *admin_credential;  /* for an administrator's changes; it may be NULL */
+    char *local_dir, *local_sherd; /* of a local cluster, whose nodes it controls; or NULL */
     struct gateway_counters counters;
 };
 
