@@ -15,6 +15,10 @@ extern const struct http_handler http_get_where, http_get_alloc;    /* admin/whe
 extern const struct http_handler http_get_context;                  /* admin/context.c */
 extern const struct http_handler http_get_namespaces;               /* admin/namespaces.c */
 extern const struct http_handler http_refresh;                      /* admin/origin.c */
+/* state/reports.c */
+extern const struct http_handler http_get_status, http_get_top, http_get_du, http_get_rebalance;
+/* state/whatif.c */
+extern const struct http_handler http_whatif_stop, http_whatif_lose, http_whatif_drain;
 /* admin/pools.c */
 extern const struct http_handler http_get_pools, http_create_pool, http_set_pool, http_remove_pool;
 /* operations.c */
