@@ -170,6 +170,14 @@
       "Connections that were accepted.") \
     X(GATEWAY_BUFFERED_BYTES, gauge, "sherd_gateway_buffered_bytes", "", \
       "Bytes of requests and replies that are held in memory.") \
+    X(GATEWAY_SEARCH_KEYS, gauge, "sherd_gateway_search_keys", "namespace", \
+      "Keys in this gateway's search index, with or without text.") \
+    X(GATEWAY_SEARCH_READS, counter, "sherd_gateway_search_reads_total", "namespace", \
+      "Values that were read for the search index.") \
+    X(GATEWAY_SEARCH_CURRENT, gauge, "sherd_gateway_search_current", "namespace", \
+      "1 if the search index is complete and follows the changes.") \
+    X(GATEWAY_SEARCH_BYTES, gauge, "sherd_gateway_search_bytes", "namespace", \
+      "Size of the search index's file.") \
     X(GATEWAY_REFUSALS, counter, "sherd_gateway_refusals_total", "reason", \
       "Clients that were turned away: connection_limit, other_limit or access.")
 /* clang-format on */
