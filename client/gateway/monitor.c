@@ -5,6 +5,7 @@
 
 #include "client/base/log.h"
 #include "client/gateway/core/users.h"
+#include "client/gateway/search/search.h"
 #include "client/metrics/listener.h"
 
 enum { STUCK_MS = 60000 }; /* far above the longest script, so that load causes no restart */
@@ -24,6 +25,7 @@ static void collect(void *context, struct sherd_metrics *out)
     const struct gateway_counters *c = &gateway->counters;
 
     gateway_meters_report(gateway->meters, out);
+    if (gateway->search) search_report(gateway->search, out);
     sherd_metrics_add(out, SHERD_METRIC_GATEWAY_CLUSTER_REQUESTS, NULL, c->requests);
     sherd_metrics_add(out, SHERD_METRIC_GATEWAY_HITS, NULL, c->hits);
     sherd_metrics_add(out, SHERD_METRIC_GATEWAY_MISSES, NULL, c->misses);

@@ -11,6 +11,7 @@
 #include "client/base/conf.h"
 #include "client/gateway/core/limits.h"
 #include "client/gateway/core/meter.h"
+#include "client/gateway/search/settings.h"
 
 /* What the threads of a gateway share. Only the counters change after the start. */
 struct gateway {
@@ -27,6 +28,8 @@ struct gateway {
     struct gateway_tls *tls;       /* NULL: connections are not encrypted */
     struct gateway_tokens *tokens; /* NULL: no token is accepted */
     struct gateway_meters *meters; /* NULL: no metrics are served */
+    struct search *search;         /* NULL: it serves no HTTP */
+    struct search_settings search_settings;
     bool is_exposed;               /* it may listen beyond loopback */
     const char *admin_credential;  /* for an administrator's changes; it may be NULL */
     char *local_dir, *local_sherd; /* of a local cluster, whose nodes it controls; or NULL */

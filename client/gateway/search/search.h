@@ -8,6 +8,8 @@
 
 #include <sherd/sherd.h>
 
+#include "client/gateway/search/settings.h"
+
 enum {
     SEARCH_QUERY_BYTES_MAX = 1024,
     SEARCH_HITS_MAX = 1000,   /* of one call */
@@ -22,13 +24,6 @@ enum {
 
 struct search;
 struct sherd_metrics;
-
-struct search_settings {
-    const char *dir; /* NULL: a temporary folder, which search_stop() removes */
-    /* It indexes the partitions whose number leaves the remainder `share` when divided by `shares`.
-     * Users count shares from 1, and this counts from 0. */
-    unsigned share, shares;
-};
 
 struct search_query {
     const char *ns;

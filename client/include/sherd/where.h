@@ -36,6 +36,10 @@ SHERD_API enum sherd_outcome sherd_where_of(const struct sherd_op *op, struct sh
 SHERD_API enum sherd_outcome sherd_alloc_of(const struct sherd_op *op, struct sherd_location *out);
 
 /* In lower case, such as "held" and "disk". */
+/* The partition of a key, as in struct sherd_location, by the newest map that the client has. It
+ * never waits. -EINVAL: that is no key; -ENOENT: there is no map yet, or no such namespace. */
+SHERD_API int sherd_partition_of(struct sherd_client *c, uint32_t ns, struct sherd_bytes key);
+
 SHERD_API const char *sherd_slot_state_name(enum sherd_slot_state state);
 SHERD_API const char *sherd_level_name(enum sherd_level level);
 
