@@ -3,55 +3,14 @@
 #include <string.h>
 
 #include "client/cli/cli.h"
-
-/* The bytes of the UTF-8 character at `s`, 0: it is none. */
-static size_t character_size(const unsigned char *s, size_t left)
-{
-    size_t size = s[0] < 0x80 ? 1 : s[0] < 0xe0 ? 2 : s[0] < 0xf0 ? 3 : 4;
-
-    if (size == 1) return 1;
-    if (s[0] < 0xc2 || s[0] > 0xf4 || size > left) return 0;
-    for (size_t i = 1; i < size; i++)
-        if ((s[i] & 0xc0) != 0x80) return 0;
-    if (s[0] == 0xe0 && s[1] < 0xa0) return 0; /* longer than need be */
-    if (s[0] == 0xed && s[1] > 0x9f) return 0; /* half of a pair */
-    if (s[0] == 0xf0 && s[1] < 0x90) return 0;
-    if (s[0] == 0xf4 && s[1] > 0x8f) return 0; /* beyond the last one */
-    return size;
-}
+#include "client/report/text.h"
 
 size_t cli_make_valid(char *out, size_t size_max, struct sherd_bytes bytes, size_t bytes_max)
 {
-    enum { ESCAPED = 4 }; /* "\xNN": no character takes more */
-    const unsigned char *in = bytes.data;
-    size_t used = 0, size;
-
-    for (size_t i = 0; i < bytes.size && i < bytes_max && size_max - used > ESCAPED; i += size) {
-        size = character_size(in + i, bytes.size - i);
-        if (size > 0) {
-            memcpy(out + used, in + i, size);
-            used += size;
-            continue;
-        }
-        size = 1;
-        used += (size_t)snprintf(out + used, ESCAPED + 1, "\\x%02x", in[i]);
-    }
-    out[used] = '\0';
-    return used;
+    return report_make_valid(out, size_max, bytes, bytes_max);
 }
 
-json_t *cli_json_text(const char *text)
-{
-    size_t size = strlen(text), size_max = 4 * size + 8;
-    char *valid = malloc(size_max);
-    json_t *out = NULL;
-
-    if (valid == NULL) return json_null();
-    cli_make_valid(valid, size_max, (struct sherd_bytes){text, size}, size);
-    out = json_string(valid);
-    free(valid);
-    return out;
-}
+json_t *cli_json_text(const char *text) { return report_json_text(text); }
 
 int cli_print_json(json_t *object)
 {

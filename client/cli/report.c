@@ -1,4 +1,3 @@
-#include <bsd/libutil.h>
 #include <bsd/string.h>
 #define LIBBSD_NETBSD_VIS /* of two functions with one name; we use strnvisx alone */
 #include <bsd/vis.h>
@@ -10,6 +9,7 @@
 #include <time.h>
 
 #include "client/cli/cli.h"
+#include "client/report/text.h"
 
 enum { SUBJECT_SHOWN_MAX = 256, TEXT_SIZE = CLI_LINE_SIZE / 4 };
 
@@ -47,18 +47,12 @@ void cli_print_key_line(struct sherd_bytes key, bool is_terminal)
 
 const char *cli_show_size(char out[CLI_SIZE_TEXT], uint64_t bytes)
 {
-    int64_t number = bytes > INT64_MAX ? INT64_MAX : (int64_t)bytes;
-
-    if (humanize_number(out, 9, number, "B", HN_AUTOSCALE, HN_DECIMAL | HN_IEC_PREFIXES) < 0)
-        strlcpy(out, "?", CLI_SIZE_TEXT);
-    return out;
+    return report_show_size(out, bytes);
 }
 
 const char *cli_show_count(char out[CLI_COUNT_TEXT], uint64_t count, const char *noun)
 {
-    snprintf(out, CLI_COUNT_TEXT, "%llu %s%s", (unsigned long long)count, noun,
-             count == 1 ? "" : "s");
-    return out;
+    return report_show_count(out, count, noun);
 }
 
 const char *cli_complain(const struct cli *cli, const char *text, char line[CLI_LINE_SIZE])
@@ -226,17 +220,9 @@ int cli_fail_errno(const struct cli *cli, int rc)
     return cli_fail(cli, CLI_ENVIRONMENT, "this process failed: %s", strerror(-rc));
 }
 
-static uint64_t ms_of(clockid_t clock)
-{
-    struct timespec now = {0};
+uint64_t cli_now_ms(void) { return report_now_ms(); }
 
-    clock_gettime(clock, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
-uint64_t cli_now_ms(void) { return ms_of(CLOCK_MONOTONIC); }
-
-uint64_t cli_wall_ms(void) { return ms_of(CLOCK_REALTIME); }
+uint64_t cli_wall_ms(void) { return report_wall_ms(); }
 
 void cli_sleep_ms(unsigned ms)
 {

@@ -93,22 +93,11 @@ bool cli_session_has_map(struct cli_session *s)
     return sherd_cluster_describe(s->client, &outcome, &info) == 0 && outcome == SHERD_OK;
 }
 
-size_t cli_session_node_count(const struct cli_session *s)
+size_t cli_session_node_count(const struct cli_session *s) { return report_node_count(s->client); }
+
+struct report_source cli_session_source(const struct cli_session *s)
 {
-    struct sherd_node_info info;
-    uint16_t count = 0;
-
-    while (count < SHERD_NODES_MAX && sherd_node_describe(s->client, count, &info))
-        count++;
-    return count;
-}
-
-json_t *cli_stats_take(char *text)
-{
-    json_t *stats = text != NULL ? json_loads(text, 0, NULL) : NULL;
-
-    free(text);
-    return stats;
+    return (struct report_source){s->client, s->place.has_conf ? &s->conf : NULL};
 }
 
 json_t *cli_stats_read(struct cli_session *s, uint16_t node)
@@ -117,29 +106,10 @@ json_t *cli_stats_read(struct cli_session *s, uint16_t node)
     char *text = NULL;
 
     (void)sherd_node_stats(s->client, node, &outcome, &text); /* there is a text, or none */
-    return cli_stats_take(text);
+    return report_stats_take(text);
 }
 
 json_t *cli_keeper_read(struct cli_session *s) { return cli_stats_read(s, SHERD_KEEPER); }
-
-const json_t *cli_keeper_node(const json_t *keeper, size_t id)
-{
-    return json_array_get(json_object_get(keeper, "nodes"), id);
-}
-
-bool cli_keeper_node_is(const json_t *node, const char *state)
-{
-    const char *said = json_string_value(json_object_get(node, "state"));
-
-    return said != NULL && strcmp(said, state) == 0;
-}
-
-static bool is_heard(const json_t *node) { return cli_keeper_node_is(node, "up"); }
-
-const char *cli_keeper_refusal(const json_t *node)
-{
-    return is_heard(node) ? NULL : json_string_value(json_object_get(node, "refused"));
-}
 
 /* Whether there is a map, and every node answers; ends at the first that does not. */
 static bool all_answer(struct cli_session *s)
@@ -165,7 +135,7 @@ static bool is_waiting(const json_t *keeper)
 
     json_array_foreach(json_object_get(keeper, "nodes"), i, node)
     {
-        if (cli_keeper_refusal(node) != NULL) return true;
+        if (report_keeper_refusal(node) != NULL) return true;
     }
     return json_integer_value(json_object_get(keeper, "version")) == 0 ||
            json_object_get(keeper, "takeover_awaits") != NULL;

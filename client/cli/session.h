@@ -3,6 +3,7 @@
 #define SHERD_CLI_SESSION_H
 
 #include "client/cli/place.h"
+#include "client/report/stats.h"
 
 enum { CLI_TIMEOUT_MS = 5000 };
 
@@ -39,18 +40,12 @@ bool cli_session_has_map(struct cli_session *s);
  */
 size_t cli_session_node_count(const struct cli_session *s);
 
-/* Parses an answer, and frees it. NULL: there is none, or it is no JSON. The caller frees. */
-json_t *cli_stats_take(char *text);
+/* It is valid while the session is open. */
+struct report_source cli_session_source(const struct cli_session *s);
 
 /* What a node says of itself, or the keeper; NULL: it does not answer. The caller frees. */
 json_t *cli_stats_read(struct cli_session *s, uint16_t node);
 json_t *cli_keeper_read(struct cli_session *s);
-
-/* One of its "nodes", or NULL. */
-const json_t *cli_keeper_node(const json_t *keeper, size_t id);
-bool cli_keeper_node_is(const json_t *node, const char *state);
-/* Why it refuses the node, to follow "node N "; NULL: it does not, or only an impostor. */
-const char *cli_keeper_refusal(const json_t *node);
 
 /* Reports what became of an operation that is not OK. Returns its exit code. If the cluster
  * did not answer in time, it is asked again with patience: was it the deadline, or does it wait for

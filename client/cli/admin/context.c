@@ -121,7 +121,7 @@ static int show(const struct cli *cli, struct sherd_client *client)
     if (outcome == SHERD_NOT_FOUND)
         return cli_fail(cli, CLI_NOT_FOUND, "there is no node %d; see sherd node list", node);
     if (outcome != SHERD_OK) return cli_fail_outcome(cli, (struct sherd_bytes){"", 0}, outcome);
-    all = cli_stats_take(text);
+    all = report_stats_take(text);
     if (!all) return cli_fail_errno(cli, -EBADMSG);
     if (!does_any_answer(json_object_get(all, "nodes")))
         code = cli_fail(cli, CLI_UNHEALTHY, "no node that was asked answers; see sherd status");
@@ -136,7 +136,7 @@ static int show(const struct cli *cli, struct sherd_client *client)
 static int run_context(struct cli *cli)
 {
     struct cli_session session;
-    int code = cli_session_open(cli, CLI_HEALTH_TIMEOUT_MS, &session);
+    int code = cli_session_open(cli, REPORT_HEALTH_TIMEOUT_MS, &session);
 
     if (code != 0) return code;
     code = show(cli, session.client);

@@ -31,13 +31,13 @@ struct watch {
     char label[60]; /* of the bar: the node and its task */
 };
 
-static uint64_t rebuilt(const struct cli_node *node, const char *what)
+static uint64_t rebuilt(const struct report_node *node, const char *what)
 {
     json_t *recovery = json_object_get(node->stats, "recovery");
     return (uint64_t)json_integer_value(json_object_get(recovery, what));
 }
 
-static const char *incarnation_of(const struct cli_node *node)
+static const char *incarnation_of(const struct report_node *node)
 {
     const char *text = json_string_value(json_object_get(node->stats, "incarnation"));
     return text != NULL ? text : "";
@@ -47,7 +47,7 @@ static const char *incarnation_of(const struct cli_node *node)
 static int check_refusal(const struct cli *cli, struct cli_session *s, struct watch *w)
 {
     json_t *keeper = cli_keeper_read(s);
-    const char *why = cli_keeper_refusal(cli_keeper_node(keeper, w->node));
+    const char *why = report_keeper_refusal(report_keeper_node(keeper, w->node));
     int code = 0;
 
     w->refusal_ms = cli_now_ms();
@@ -62,7 +62,7 @@ static int check_refusal(const struct cli *cli, struct cli_session *s, struct wa
 static int ask(const struct cli *cli, struct cli_session *s, struct watch *w)
 {
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
-    struct cli_node node;
+    struct report_node node;
     bool has_map = cli_session_has_map(s);
     int rc = sherd_node_recover(s->client, w->node, &outcome);
 
@@ -78,37 +78,37 @@ static int ask(const struct cli *cli, struct cli_session *s, struct watch *w)
         int code = check_refusal(cli, s, w);
 
         sherd_node_describe(s->client, w->node, &info);
-        cli_node_fini(&node);
+        report_node_fini(&node);
         if (code != 0) return code;
         return cli_fail(cli, CLI_UNHEALTHY, "node %u (%s) %s", w->node, info.endpoint, why);
     }
     snprintf(w->incarnation, sizeof(w->incarnation), "%s", incarnation_of(&node));
     w->asked = node.recover_asked;
-    cli_node_fini(&node);
+    report_node_fini(&node);
     return 0;
 }
 
 enum progress { GOES_ON, IS_WHOLE, IS_LOST };
 
 /* A node without any slot is whole too: then nothing in the map is without a voter. */
-static enum progress judge(struct cli_session *s, struct watch *w, const struct cli_node *node)
+static enum progress judge(struct cli_session *s, struct watch *w, const struct report_node *node)
 {
     struct sherd_cluster_info info;
     enum sherd_outcome outcome;
     json_t *keeper;
     bool is_refused;
 
-    if (!cli_node_is_settled(node) || node->recover_done < w->asked) return GOES_ON;
+    if (!report_node_is_settled(node) || node->recover_done < w->asked) return GOES_ON;
     if (sherd_cluster_describe(s->client, &outcome, &info) != 0 || outcome != SHERD_OK)
         return GOES_ON;
     keeper = cli_keeper_read(s);
-    w->lost = keeper != NULL ? cli_keeper_lost(keeper) : info.lost;
-    is_refused = cli_keeper_refusal(cli_keeper_node(keeper, w->node)) != NULL;
+    w->lost = keeper != NULL ? report_keeper_lost(keeper) : info.lost;
+    is_refused = report_keeper_refusal(report_keeper_node(keeper, w->node)) != NULL;
     json_decref(keeper);
     if (is_refused) return GOES_ON; /* until check_refusal() */
     if (w->lost > 0 && (node->kept + node->forgotten > 0 || node->voting + node->pending == 0))
         return cli_now_ms() >= w->lost_from_ms ? IS_LOST : GOES_ON;
-    if (!cli_node_is_whole(node)) return GOES_ON;
+    if (!report_node_is_whole(node)) return GOES_ON;
     return node->voting > 0 || (info.degraded == 0 && info.learning == 0) ? IS_WHOLE : GOES_ON;
 }
 
@@ -132,14 +132,14 @@ static int report_lost(const struct cli *cli, const struct watch *w)
 static bool is_stalled(const struct watch *w) { return cli_now_ms() - w->moved_ms >= IDLE_MS; }
 
 /* A store that has a fault calls itself full, too. */
-static const char *why_it_waits(const struct cli_node *node)
+static const char *why_it_waits(const struct report_node *node)
 {
     if (node->fault != NULL) return node->fault;
     return node->is_full ? "it has no room for its shards" : "'sherd status' says why";
 }
 
 /* What a node that has no task needs next. */
-static const char *what_it_awaits(const struct cli_node *node)
+static const char *what_it_awaits(const struct report_node *node)
 {
     if (node->is_unconfirmed) return "its store to be confirmed";
     if (node->live == 0) return "a cluster map";
@@ -148,7 +148,7 @@ static const char *what_it_awaits(const struct cli_node *node)
 }
 
 /* A task has its own count of what there is to do. */
-static void show(struct watch *w, const struct cli_node *node)
+static void show(struct watch *w, const struct report_node *node)
 {
     json_t *recovery = json_object_get(node->stats, "recovery");
     const char *task = json_string_value(json_object_get(recovery, "task"));
@@ -174,7 +174,7 @@ static void show(struct watch *w, const struct cli_node *node)
 }
 
 /* A store on disk keeps its incarnation, but not its counts. */
-static bool has_restarted(const struct watch *w, const struct cli_node *node)
+static bool has_restarted(const struct watch *w, const struct report_node *node)
 {
     return strcmp(w->incarnation, incarnation_of(node)) != 0 || node->recover_asked < w->asked;
 }
@@ -183,7 +183,7 @@ static bool has_restarted(const struct watch *w, const struct cli_node *node)
 static int look(const struct cli *cli, struct cli_session *s, struct watch *w)
 {
     enum progress progress;
-    struct cli_node node;
+    struct report_node node;
     int result = 0;
 
     cli_node_read(s, w->node, &node);
@@ -211,7 +211,7 @@ static int look(const struct cli *cli, struct cli_session *s, struct watch *w)
         result = -check_refusal(cli, s, w);
     w->rebuilt_keys = rebuilt(&node, "rebuilt_keys");
     w->rebuilt_bytes = rebuilt(&node, "rebuilt_bytes");
-    cli_node_fini(&node);
+    report_node_fini(&node);
     return result;
 }
 
@@ -266,8 +266,8 @@ static int ask_keeper_to_accept(const struct cli *cli, struct cli_session *s,
 {
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
     json_t *keeper = cli_keeper_read(s);
-    uint64_t lost = cli_keeper_lost(keeper), held = cli_keeper_failed_audits(keeper);
-    bool is_taking_over = keeper != NULL && cli_keeper_is_taking_over(keeper);
+    uint64_t lost = report_keeper_lost(keeper), held = report_keeper_failed_audits(keeper);
+    bool is_taking_over = keeper != NULL && report_keeper_is_taking_over(keeper);
     bool is_known = keeper != NULL && !is_taking_over;
     int rc;
 
@@ -310,7 +310,7 @@ static int accept_loss(const struct cli *cli, struct cli_session *s, uint64_t *d
     /* Which values are lost with the nodes that are marked out is not known yet. The operator is
      * to see their keys before they are deleted. */
     if (rc != 0 || accepted == MARKING_OUT) return rc;
-    rc = cli_losses_delete(s->client, deleted, &outcome);
+    rc = report_losses_delete(s->client, deleted, &outcome);
     if (rc != 0) return cli_fail_errno(cli, rc);
     cli_show_count(count, *deleted, "LOST value");
     if (outcome == SHERD_OK) {
@@ -332,7 +332,7 @@ static int accept_loss(const struct cli *cli, struct cli_session *s, uint64_t *d
 static int confirm_loss(const struct cli *cli, struct cli_session *s)
 {
     char text[CLI_LINE_SIZE], lost[CLI_COUNT_TEXT], held[CLI_COUNT_TEXT], values[CLI_COUNT_TEXT];
-    struct cli_health h;
+    struct report_health h;
     int code = cli_health_read(cli, s, &h);
 
     if (code != 0) return code;
@@ -342,12 +342,12 @@ static int confirm_loss(const struct cli *cli, struct cli_session *s)
         "  %s lost, with all keys in them\n"
         "  %s with values that need nodes which are out or cannot write\n"
         "  %s%s LOST, whose keys will be deleted%s",
-        cli_show_count(lost, h.keeper != NULL ? cli_keeper_lost(h.keeper) : h.info.lost,
+        cli_show_count(lost, h.keeper != NULL ? report_keeper_lost(h.keeper) : h.info.lost,
                        "partition"),
-        cli_show_count(held, cli_keeper_failed_audits(h.keeper), "partition"),
+        cli_show_count(held, report_keeper_failed_audits(h.keeper), "partition"),
         h.losses.is_exact ? "" : "about ", cli_show_count(values, h.losses.values, "value"),
         h.keeper == NULL || h.silent > 0 ? "\nNot all servers answer, so there may be more." : "");
-    cli_health_fini(&h);
+    report_health_fini(&h);
     return cli_confirm(cli, s, text);
 }
 
@@ -388,7 +388,7 @@ static int run_recover(struct cli *cli)
 
     if (cli->count == 0 && !cli->options.accept_loss)
         return cli_fail(cli, CLI_USAGE, "NODE is missing: give its number, or --accept-loss");
-    code = cli_session_open(cli, 2 * CLI_HEALTH_TIMEOUT_MS, &session);
+    code = cli_session_open(cli, 2 * REPORT_HEALTH_TIMEOUT_MS, &session);
     if (code != 0) return code;
     if (cli->count > 0) code = parse_node(cli, &session, &node);
     if (code == 0 && cli->options.accept_loss && cli_confirm_is_needed(cli))

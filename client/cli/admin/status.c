@@ -3,34 +3,19 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "client/cli/admin/keeper_view.h"
-#include "client/cli/admin/space.h"
 #include "client/cli/admin/terminal.h"
-#include "client/cli/admin/verdict.h"
 #include "client/cli/admin/warnings.h"
 #include "client/cli/bar.h"
 #include "client/cli/commands.h"
+#include "client/report/keeper_view.h"
+#include "client/report/space.h"
+#include "client/report/status.h"
+#include "client/report/verdict.h"
 #include "coord/base/limits.h"
 
 enum { PAUSE_MS = 200, LINE_EVERY_MS = 2000 };
 enum { SWEEP_SLACK_MS = 700 }; /* the sweep asks twice a second */
 enum { REPAIR_MS = 5000 };     /* by then a node has finished a repair, or calls it overdue */
-
-static json_t *json_of_nodes(const struct cli_health *h)
-{
-    json_t *list = json_array();
-
-    for (size_t i = 0; h->has_ids && i < h->count; i++) {
-        if (h->nodes[i].is_removed) continue;
-        json_array_append_new(
-            list, json_pack("{s:i, s:o, s:o, s:s, s:I, s:I, s:O?}", "id", (int)i, "endpoint",
-                            cli_json_text(h->nodes[i].info.endpoint), "zone",
-                            cli_json_text(h->nodes[i].info.zone), "state", h->nodes[i].state,
-                            "lost_forgotten", (json_int_t)h->nodes[i].forgotten, "lost_kept",
-                            (json_int_t)h->nodes[i].kept, "stats", h->nodes[i].stats));
-    }
-    return list;
-}
 
 /* Where the cluster is described: the folder of a local one. */
 static const char *place_of(const struct cli_session *s)
@@ -38,68 +23,42 @@ static const char *place_of(const struct cli_session *s)
     return s->place.dir[0] != '\0' ? s->place.dir : s->place.conf;
 }
 
-static json_t *json_of_info(const struct cli_health *h, const struct cli_session *s)
+/* Adds what only this client knows to the figures of the cluster. */
+static json_t *json_of_cluster(const struct report_health *h, const struct cli_session *s,
+                               json_t *figures)
 {
-    const struct sherd_cluster_info *info = &h->info;
-    json_t *degraded = h->is_degraded_known ? json_integer((json_int_t)h->degraded) : json_null();
     char cluster[20];
     json_t *out;
 
-    snprintf(cluster, sizeof(cluster), "%016llx", (unsigned long long)info->cluster);
-    out = json_pack("{s:s, s:s?, s:o, s:i, s:i}", "id", cluster, "name",
-                    s->place.has_conf ? s->conf.cluster : NULL, "place", cli_json_text(place_of(s)),
-                    "k", (int)info->k, "m", (int)info->m);
-    json_object_update_new(out,
-                           json_pack("{s:I, s:I, s:i, s:o, s:i, s:i, s:i, s:i}", "map_version",
-                                     (json_int_t)info->map_version, "live_version",
-                                     (json_int_t)cli_health_live(h), "partitions",
-                                     (int)info->partitions, "degraded", degraded, "degraded_in_map",
-                                     (int)info->degraded, "learning", (int)info->learning,
-                                     "unclean", (int)info->unclean, "lost", (int)info->lost));
-    json_object_update_new(out, json_pack("{s:i, s:i}", "unwritable", (int)h->outage.unwritable,
-                                          "unreadable", (int)h->outage.unreadable));
+    snprintf(cluster, sizeof(cluster), "%016llx", (unsigned long long)h->info.cluster);
+    out =
+        json_pack("{s:s, s:s?, s:o}", "id", cluster, "name",
+                  s->place.has_conf ? s->conf.cluster : NULL, "place", cli_json_text(place_of(s)));
+    json_object_update(out, figures);
     json_object_update_new(out, json_pack("{s:b, s:b}", "secure", cli_session_credential(s) != NULL,
                                           "exposed", (int)cli_warnings_is_exposed(h, s)));
     return out;
 }
 
-static json_t *json_of_verdict(const struct cli_health *h)
+static void print_json(const struct report_health *h, const struct cli_session *s)
 {
-    struct cli_verdict verdict = cli_verdict_of(h);
+    struct report_space spaces[SHERD_NS_MAX];
+    json_t *out = report_status_json(h, spaces, report_space_sum(h, spaces), NULL), *node;
+    size_t i;
 
-    return json_pack("{s:s, s:s, s:s, s:s, s:s}", "level", verdict.level, "summary",
-                     verdict.summary, "data", verdict.data.word, "reads", verdict.reads.word,
-                     "writes", verdict.writes.word);
+    json_object_set_new(out, "cluster", json_of_cluster(h, s, json_object_get(out, "cluster")));
+    if (h->keeper != NULL) json_object_set(out, "keeper", h->keeper);
+    json_array_foreach(json_object_get(out, "nodes"), i, node)
+    {
+        json_t *stats = h->nodes[report_stats_number(node, NULL, "id")].stats;
+
+        json_object_set(node, "stats", stats != NULL ? stats : json_null());
+    }
+    cli_health_print_json(
+        out, report_health_is_good(h) ? NULL : "the cluster is not healthy; 'problems' says why");
 }
 
-static json_t *json_of_at_quota(const struct cli_health *h, const struct cli_session *s)
-{
-    struct cli_space spaces[SHERD_NS_MAX];
-    size_t count = cli_space_sum(h, s, spaces);
-    json_t *names = json_array();
-
-    for (size_t i = 0; i < count; i++)
-        if (cli_space_is_at_quota(&spaces[i]))
-            json_array_append_new(names, json_string(spaces[i].ns.name));
-    return names;
-}
-
-static void print_json(const struct cli_health *h, const struct cli_session *s)
-{
-    bool is_good = cli_health_is_good(h);
-    const char *error = is_good ? NULL : "the cluster is not healthy; 'problems' says why";
-
-    cli_print_json(json_pack(
-        "{s:s, s:i, s:s*, s:b, s:O, s:o, s:I, s:b, s:I, s:I, s:O?, s:o, s:o, s:o, s:o}", "outcome",
-        is_good ? "OK" : "UNHEALTHY", "exit_code", is_good ? CLI_OK : CLI_UNHEALTHY, "error", error,
-        "healthy", (int)is_good, "problems", h->problems.texts, "cluster", json_of_info(h, s),
-        "bytes_held", (json_int_t)h->bytes, "lost_values_exact", (int)h->losses.is_exact,
-        "lost_values", (json_int_t)h->losses.values, "damaged_shards", (json_int_t)h->damaged,
-        "keeper", h->keeper, "nodes", json_of_nodes(h), "verdict", json_of_verdict(h), "next_steps",
-        cli_problems_next_steps(&h->problems), "at_quota", json_of_at_quota(h, s)));
-}
-
-static void print_node(const struct cli_node *node, size_t id, int width)
+static void print_node(const struct report_node *node, size_t id, int width)
 {
     const char *endpoint = node->info.endpoint;
     char size[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT], heard[16] = "-";
@@ -122,7 +81,7 @@ static void print_node(const struct cli_node *node, size_t id, int width)
                cli_show_size(limit, node->memory.bytes_max));
 }
 
-static void print_nodes(const struct cli_health *h)
+static void print_nodes(const struct report_health *h)
 {
     int width = 0;
 
@@ -150,14 +109,14 @@ static void print_item(const char *label, const char *text)
     puts(text);
 }
 
-static void print_verdict(const struct cli_health *h)
+static void print_verdict(const struct report_health *h)
 {
-    struct cli_verdict verdict = cli_verdict_of(h);
-    json_t *steps = cli_problems_next_steps(&h->problems);
+    struct report_verdict verdict = report_verdict_of(h);
+    json_t *steps = report_problems_next_steps(&h->problems);
     const json_t *item;
     size_t i;
 
-    if (cli_health_is_good(h))
+    if (report_health_is_good(h))
         puts("healthy");
     else
         printf("NOT healthy: %s\n", verdict.summary);
@@ -167,11 +126,11 @@ static void print_verdict(const struct cli_health *h)
     json_array_foreach(steps, i, item)
         print_item(i == 0 ? "  Next:    " : "  Then:    ", json_string_value(item));
     json_decref(steps);
-    if (!cli_health_is_good(h)) puts("\nProblems, the gravest first:");
+    if (!report_health_is_good(h)) puts("\nProblems, the gravest first:");
     json_array_foreach(h->problems.texts, i, item) print_item("  - ", json_string_value(item));
 }
 
-static void print_text(const struct cli_health *h, const struct cli_session *s)
+static void print_text(const struct report_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
     char size[CLI_SIZE_TEXT], degraded[CLI_COUNT_TEXT] = "?";
@@ -182,7 +141,7 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
     if (!h->has_ids) return; /* seeds without a map tell nothing more */
     printf("code %u+%u, keeper %s; %s held by all nodes\n", info->k, info->m,
            h->keeper != NULL ? "answers" : "does not answer", cli_show_size(size, h->bytes));
-    cli_keeper_view_print(h);
+    report_keeper_view_print(stdout, h);
     puts(cli_session_credential(s) != NULL ? "secure: connections are encrypted, and need a key"
                                            : "not secure: connections need no key");
     if (h->is_degraded_known)
@@ -191,34 +150,28 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
         printf(
             "partitions %u: %s degraded, %u learning, %u unclean, %u lost; map %llu, live %llu\n",
             info->partitions, degraded, info->learning, info->unclean, info->lost,
-            (unsigned long long)info->map_version, (unsigned long long)cli_health_live(h));
+            (unsigned long long)info->map_version, (unsigned long long)report_health_live(h));
     print_nodes(h);
     for (size_t i = 0; i < h->count; i++)
         cli_warnings_print_damage(&h->nodes[i], i);
 }
 
-static void show_progress(struct cli_bar *bar, const struct cli_health *h)
+static void show_progress(struct cli_bar *bar, const struct report_health *h)
 {
-    uint64_t done = 0, total = 0, bytes = 0;
+    struct report_recovery recovery = report_status_recovery(h);
 
-    for (size_t i = 0; i < h->count; i++) {
-        if (strcmp(h->nodes[i].state, "up") == 0) continue;
-        done += h->nodes[i].done;
-        total += h->nodes[i].total;
-        bytes += h->nodes[i].done_bytes;
-    }
-    if (total > 0)
+    if (recovery.total > 0)
         bar->label = "recovering";
     else if (h->is_otherwise_good)
         bar->label = "waiting for the writes that are under way to be completed";
     else
         bar->label = "waiting for the cluster to become healthy";
-    cli_bar_set(bar, done, total, bytes);
+    cli_bar_set(bar, recovery.done, recovery.total, recovery.done_bytes);
 }
 
 /* Asks until the cluster is healthy or time is over. Undecided writes and new repairs are watched
  * until they are either finished or overdue; not until there are none, as under load. */
-static int read_patiently(const struct cli *cli, struct cli_session *s, struct cli_health *h)
+static int read_patiently(const struct cli *cli, struct cli_session *s, struct report_health *h)
 {
     uint64_t began_ms = cli_now_ms(), wait_ms = cli->options.wait_s * 1000;
     uint64_t troubled_ms = 0; /* when there was another problem last */
@@ -237,9 +190,9 @@ static int read_patiently(const struct cli *cli, struct cli_session *s, struct c
         bool is_patient =
             h->is_otherwise_good && ((h->undecided > 0 && passed_ms < troubled_ms + sweep_ms) ||
                                      (h->new_repairs > 0 && passed_ms < troubled_ms + REPAIR_MS));
-        if (!is_patient && (cli_health_is_good(h) || passed_ms >= wait_ms)) break;
+        if (!is_patient && (report_health_is_good(h) || passed_ms >= wait_ms)) break;
         show_progress(&bar, h);
-        cli_health_fini(h);
+        report_health_fini(h);
         cli_sleep_ms(PAUSE_MS);
     }
     cli_bar_clear(&bar);
@@ -249,21 +202,21 @@ static int read_patiently(const struct cli *cli, struct cli_session *s, struct c
 static int run_status(struct cli *cli)
 {
     struct cli_session session;
-    struct cli_health health;
-    int code = cli_session_open(cli, CLI_HEALTH_TIMEOUT_MS, &session);
+    struct report_health health;
+    int code = cli_session_open(cli, REPORT_HEALTH_TIMEOUT_MS, &session);
 
     if (code != 0) return code;
     code = read_patiently(cli, &session, &health);
     if (code == 0 && health.refusal != SHERD_OK) {
         code = cli_fail_outcome(cli, (struct sherd_bytes){"", 0}, health.refusal);
-        cli_health_fini(&health);
+        report_health_fini(&health);
     } else if (code == 0) {
         if (cli->options.json)
             print_json(&health, &session);
         else
             print_text(&health, &session);
-        code = cli_health_is_good(&health) ? CLI_OK : CLI_UNHEALTHY;
-        cli_health_fini(&health);
+        code = report_health_is_good(&health) ? CLI_OK : CLI_UNHEALTHY;
+        report_health_fini(&health);
     }
     cli_session_close(&session);
     return code;

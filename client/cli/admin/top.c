@@ -2,10 +2,11 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "client/cli/admin/snapshot.h"
+#include "client/cli/admin/health.h"
 #include "client/cli/admin/terminal.h"
 #include "client/cli/admin/top_view.h"
 #include "client/cli/commands.h"
+#include "client/report/snapshot.h"
 
 enum { INTERVAL_MS = 2000, INTERVAL_MS_MIN = 100 };
 
@@ -35,14 +36,14 @@ static int await_map(struct top *top)
 
 static int sample(struct top *top)
 {
-    struct cli_health health;
+    struct report_health health;
     int code = cli_health_ask(top->cli, &top->session, &health);
 
     if (code != 0) return code;
     json_decref(top->snapshot);
-    top->snapshot = cli_snapshot_take(top->history, &health);
+    top->snapshot = report_snapshot_take(top->history, &health, NULL);
     if (health.refusal != SHERD_OK) code = fail(top, health.refusal);
-    cli_health_fini(&health);
+    report_health_fini(&health);
     return code == 0 && top->snapshot == NULL ? cli_fail_errno(top->cli, -ENOMEM) : code;
 }
 
@@ -103,7 +104,7 @@ static int follow(struct top *top)
 
 static int run_session(struct top *top)
 {
-    int code = cli_session_open(top->cli, CLI_HEALTH_TIMEOUT_MS, &top->session);
+    int code = cli_session_open(top->cli, REPORT_HEALTH_TIMEOUT_MS, &top->session);
 
     if (code != 0) return code;
     top->history = json_array();

@@ -5,12 +5,12 @@
 #include "client/cli/admin/health.h"
 
 /* Whether servers admit this client without a key at an address that other hosts can reach. */
-bool cli_warnings_is_exposed(const struct cli_health *h, const struct cli_session *s);
+bool cli_warnings_is_exposed(const struct report_health *h, const struct cli_session *s);
 
 /* Prints a line for each weakness of the cluster's setup. */
-void cli_warnings_print(const struct cli_health *h, const struct cli_session *s);
+void cli_warnings_print(const struct report_health *h, const struct cli_session *s);
 
 /* Prints a line for each kind of damage that a node has met since it started. */
-void cli_warnings_print_damage(const struct cli_node *node, size_t id);
+void cli_warnings_print_damage(const struct report_node *node, size_t id);
 
 #endif

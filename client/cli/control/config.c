@@ -49,12 +49,12 @@ static void add_to_rows(json_t *rows, const char *name, const json_t *setting, u
         return;
     }
     json_array_append_new(rows, json_pack("{s:s,s:I,s:s,s:s,s:[i]}", "name", name, "value",
-                                          (json_int_t)cli_stats_number(setting, NULL, "value"),
+                                          (json_int_t)report_stats_number(setting, NULL, "value"),
                                           "text", text, "source", source, "nodes", (int)node));
 }
 
 /* `only` is the name of one setting, or NULL. A server of another cluster counts as unreachable. */
-static void fill(struct listing *out, const struct cli_health *health, uint16_t wanted,
+static void fill(struct listing *out, const struct report_health *health, uint16_t wanted,
                  const char *only)
 {
     const char *name;
@@ -86,7 +86,7 @@ static int fail_node(const struct cli *cli)
 static int ask_nodes(const struct cli *cli, const char *only, struct listing *out)
 {
     struct cli_session session;
-    struct cli_health health = {0};
+    struct report_health health = {0};
     struct sherd_cluster_info info;
     enum sherd_outcome outcome = SHERD_OK;
     int code = cli_session_open(cli, ASK_TIMEOUT_MS, &session);
@@ -105,7 +105,7 @@ static int ask_nodes(const struct cli *cli, const char *only, struct listing *ou
     else
         code = cli_health_ask(cli, &session, &health);
     if (code == 0) fill(out, &health, node_of(cli), only);
-    cli_health_fini(&health);
+    report_health_fini(&health);
     cli_session_close(&session);
     return code;
 }

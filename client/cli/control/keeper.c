@@ -110,7 +110,7 @@ static int migrate(const struct cli *cli, struct cli_session *s)
                         "another, set `etcd` in each server's file and send it SIGHUP");
 
     int rc = sherd_node_stats(s->client, SHERD_KEEPER, &outcome, &text);
-    json_t *keeper = cli_stats_take(text);
+    json_t *keeper = report_stats_take(text);
     if (rc != 0)
         rc = cli_fail_errno(cli, rc);
     else if (outcome != SHERD_OK)

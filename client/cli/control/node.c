@@ -68,10 +68,10 @@ static void print_rows(const json_t *rows)
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
 
-        printf("%4u %-*s %-*s %6u %-8s %5u %s\n", (unsigned)cli_stats_number(row, NULL, "node"),
+        printf("%4u %-*s %-*s %6u %-8s %5u %s\n", (unsigned)report_stats_number(row, NULL, "node"),
                endpoint, text_of(row, "endpoint"), zone, text_of(row, "zone"),
-               (unsigned)cli_stats_number(row, NULL, "weight"), text_of(row, "state"),
-               (unsigned)cli_stats_number(row, NULL, "slots"),
+               (unsigned)report_stats_number(row, NULL, "weight"), text_of(row, "state"),
+               (unsigned)report_stats_number(row, NULL, "slots"),
                json_is_true(json_object_get(row, "up")) ? "up" : "down");
     }
 }
@@ -79,7 +79,7 @@ static void print_rows(const json_t *rows)
 static int list(const struct cli *cli, struct cli_session *s)
 {
     struct sherd_member_info info;
-    struct cli_health health;
+    struct report_health health;
     int code = await_map(cli, s);
 
     if (code == 0) code = cli_health_ask(cli, s, &health);
@@ -93,7 +93,7 @@ static int list(const struct cli *cli, struct cli_session *s)
         json_object_set_new(row, "up", json_boolean(i < health.count && health.nodes[i].stats));
         json_array_append_new(rows, row);
     }
-    cli_health_fini(&health);
+    report_health_fini(&health);
     if (cli->options.json) return cli_print_json(json_pack("{s:o}", "nodes", rows));
     print_rows(rows);
     json_decref(rows);
@@ -247,7 +247,7 @@ static int drain_and_remove(const struct cli *cli, struct cli_session *s)
     return code;
 }
 
-static int run_list(struct cli *cli) { return cli_in_session(cli, CLI_HEALTH_TIMEOUT_MS, list); }
+static int run_list(struct cli *cli) { return cli_in_session(cli, REPORT_HEALTH_TIMEOUT_MS, list); }
 
 static int run_add(struct cli *cli) { return cli_in_session(cli, CLI_CHANGE_MS, add); }
 

@@ -2,80 +2,16 @@
 #include <sherd/rebalance.h>
 #include <string.h>
 
-#include "client/cli/admin/space.h"
+#include "client/cli/admin/health.h"
 #include "client/cli/bar.h"
 #include "client/cli/commands.h"
+#include "client/report/moves.h"
 
 enum {
     CHANGE_MS = 10000,
     POLL_MS = 250,
     LINE_EVERY_MS = 5000,
-    EMPTY_SLOT_BYTES = 256 << 10, /* moving an empty slot takes about as long as copying so much */
 };
-
-struct figures {
-    uint64_t bytes_left, moved_bytes, moved;
-    int64_t left_s; /* -1: not known */
-    bool has_keeper;
-};
-
-static const char *state_of(const struct sherd_rebalance *r)
-{
-    if (r->remaining == 0 && r->unsettled != 0) return "settling";
-    if (r->remaining == 0) return r->stranded != 0 ? "stuck" : "balanced";
-    if (r->is_paused) return "paused";
-    return r->blocked == r->remaining ? "waiting" : "moving";
-}
-
-static bool is_in_state(const struct sherd_rebalance *r, const char *state)
-{
-    return strcmp(state_of(r), state) == 0;
-}
-
-/* The time left follows from the pace of the moves so far, which the keeper counts. */
-static struct figures figures_of(const struct sherd_rebalance *r, const struct cli_health *h,
-                                 const struct cli_session *s)
-{
-    const json_t *pace = json_object_get(h->keeper, "rebalance");
-    struct cli_space spaces[SHERD_NS_MAX];
-    size_t count = cli_space_sum(h, s, spaces);
-    struct figures f = {.left_s = r->remaining == 0 ? 0 : -1, .has_keeper = h->keeper != NULL};
-
-    for (size_t i = 0; i < r->namespace_count; i++) {
-        const struct sherd_rebalance_ns *ns = &r->namespaces[i];
-        char id[sizeof("65535")];
-
-        (void)snprintf(id, sizeof(id), "%u", ns->id);
-
-        uint64_t moved = cli_stats_number(pace, "moved", id);
-
-        f.moved += moved;
-        f.moved_bytes += cli_space_of_slots(spaces, count, ns->name, moved);
-        f.bytes_left += cli_space_of_slots(spaces, count, ns->name, ns->remaining);
-    }
-    if (f.moved != 0 && is_in_state(r, "moving")) {
-        double left = (double)f.bytes_left + (double)r->remaining * EMPTY_SLOT_BYTES;
-        double done = (double)f.moved_bytes + (double)f.moved * EMPTY_SLOT_BYTES;
-        double left_s = (double)cli_stats_number(pace, NULL, "busy_ms") / 1000 * left / done;
-
-        f.left_s = left_s < INT32_MAX ? (int64_t)left_s + 1 : INT32_MAX;
-    }
-    return f;
-}
-
-static void print_json(const struct sherd_rebalance *r, const struct figures *f, const char *error)
-{
-    json_t *slots = json_pack("{s:I, s:I, s:I, s:I, s:I}", "remaining", (json_int_t)r->remaining,
-                              "moving", (json_int_t)r->moving, "blocked", (json_int_t)r->blocked,
-                              "stranded", (json_int_t)r->stranded, "moved", (json_int_t)f->moved);
-
-    cli_print_json(json_pack(
-        "{s:s, s:i, s:s*, s:s, s:b, s:b, s:o, s:I, s:I, s:o}", "outcome",
-        error ? "UNHEALTHY" : "OK", "exit_code", error ? CLI_UNHEALTHY : CLI_OK, "error", error,
-        "state", state_of(r), "paused", r->is_paused, "keeper_answers", f->has_keeper, "slots",
-        slots, "bytes_moved", (json_int_t)f->moved_bytes, "bytes_left", (json_int_t)f->bytes_left,
-        "seconds_left", f->left_s < 0 ? json_null() : json_integer(f->left_s)));
-}
 
 static void print_time_left(long long seconds)
 {
@@ -87,12 +23,12 @@ static void print_time_left(long long seconds)
         printf("time left: about %.1f h\n", (double)seconds / 3600);
 }
 
-static void print_text(const struct sherd_rebalance *r, const struct figures *f)
+static void print_text(const struct sherd_rebalance *r, const struct report_moves *f)
 {
     char count[CLI_COUNT_TEXT], size[CLI_SIZE_TEXT];
 
     if (r->remaining != 0) {
-        printf("%s: %llu of %s moved, %u being copied; about %s left\n", state_of(r),
+        printf("%s: %llu of %s moved, %u being copied; about %s left\n", report_moves_state(r),
                (unsigned long long)f->moved, cli_show_count(count, f->moved + r->remaining, "slot"),
                r->moving, cli_show_size(size, f->bytes_left));
         if (f->left_s >= 0) print_time_left(f->left_s);
@@ -101,7 +37,7 @@ static void print_text(const struct sherd_rebalance *r, const struct figures *f)
         printf("settling: no move is planned, but more may follow the repair or scan of %s\n",
                cli_show_count(count, r->unsettled, "partition"));
     } else {
-        printf("%s: no move is planned\n", state_of(r));
+        printf("%s: no move is planned\n", report_moves_state(r));
     }
     if (r->blocked != 0)
         printf("%s cannot begin while a node is down; see 'sherd status'\n",
@@ -126,7 +62,7 @@ static int follow(const struct cli *cli, struct cli_session *s, struct sherd_reb
     while ((rc = sherd_rebalance_status(s->client, &outcome, r)) == 0) {
         if (!is_endless && cli_now_ms() >= until_ms) break;
         if (outcome == SHERD_OK) {
-            if (is_in_state(r, "balanced") || is_in_state(r, "paused")) break;
+            if (report_moves_are(r, "balanced") || report_moves_are(r, "paused")) break;
             if (r->remaining > most) most = r->remaining;
             cli_bar_set(&bar, most - r->remaining, most, 0);
             has_looked = true;
@@ -141,17 +77,18 @@ static int follow(const struct cli *cli, struct cli_session *s, struct sherd_reb
     return outcome == SHERD_OK ? 0 : cli_fail_outcome(cli, (struct sherd_bytes){"", 0}, outcome);
 }
 
-static int report(const struct cli *cli, const struct sherd_rebalance *r, const struct figures *f)
+static int report(const struct cli *cli, const struct sherd_rebalance *r,
+                  const struct report_moves *f)
 {
     bool has_waited = cli->options.watch || cli->options.wait_s != 0;
     const char *error = NULL;
     char line[CLI_LINE_SIZE];
 
-    if (has_waited && !is_in_state(r, "balanced"))
-        error = is_in_state(r, "paused") ? "moves remain, but are paused"
-                                         : "the cluster is not balanced yet";
+    if (has_waited && !report_moves_are(r, "balanced"))
+        error = report_moves_are(r, "paused") ? "moves remain, but are paused"
+                                              : "the cluster is not balanced yet";
     if (cli->options.json)
-        print_json(r, f, error);
+        cli_health_print_json(report_moves_json(r, f), error);
     else
         print_text(r, f);
     if (!error) return CLI_OK;
@@ -162,19 +99,21 @@ static int report(const struct cli *cli, const struct sherd_rebalance *r, const 
 static int run_status(struct cli *cli)
 {
     struct cli_session session;
-    struct cli_health health = {0};
+    struct report_health health = {0};
     struct sherd_rebalance r;
-    int code = cli_session_open(cli, CLI_HEALTH_TIMEOUT_MS, &session);
+    int code = cli_session_open(cli, REPORT_HEALTH_TIMEOUT_MS, &session);
 
     if (code != 0) return code;
     code = follow(cli, &session, &r);
     if (code == 0) code = cli_health_ask(cli, &session, &health);
     if (code == 0) {
-        struct figures f = figures_of(&r, &health, &session);
+        struct report_space spaces[SHERD_NS_MAX];
+        struct report_moves f =
+            report_moves_of(&r, &health, spaces, report_space_sum(&health, spaces));
 
         code = report(cli, &r, &f);
     }
-    cli_health_fini(&health);
+    report_health_fini(&health);
     cli_session_close(&session);
     return code;
 }

@@ -1,28 +1,20 @@
 /* whatif.c - `sherd whatif stop|lose`: what an outage of some nodes would do. */
 #include <bsd/string.h>
-#include <sherd/nodes.h>
 #include <sherd/rebalance.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "client/cli/admin/space.h"
+#include "client/cli/admin/health.h"
 #include "client/cli/commands.h"
+#include "client/report/forecast.h"
 
 enum { CELL_SIZE = 40 };
 
-static const struct {
-    const char *key, *text;
-} fates[] = {
-    [SHERD_FATE_WORKS] = {"works",      "works"     },
-    [SHERD_FATE_READ_ONLY] = {"read_only",  "read-only" },
-    [SHERD_FATE_UNREADABLE] = {"unreadable", "unreadable"},
-    [SHERD_FATE_LOST] = {"lost",       "lost"      },
-};
-
-struct forecast {
-    struct sherd_whatif question;
-    struct sherd_whatif_result result;
-    uint64_t rebuilt_bytes[SHERD_NS_MAX], all_rebuilt_bytes;
+static const char *const fates[] = {
+    [SHERD_FATE_WORKS] = "works",
+    [SHERD_FATE_READ_ONLY] = "read-only",
+    [SHERD_FATE_UNREADABLE] = "unreadable",
+    [SHERD_FATE_LOST] = "lost",
 };
 
 /* ---- The question ---- */
@@ -47,55 +39,6 @@ static int choose_listed(const struct cli *cli, const char *list, bool *is_chose
 
 /* ---- The answer ---- */
 
-static const char *verdict_of(const struct sherd_whatif_result *r)
-{
-    enum sherd_fate at_once = SHERD_FATE_WORKS, later = SHERD_FATE_WORKS;
-
-    for (size_t i = 0; i < r->namespace_count; i++) {
-        at_once = MAX(at_once, r->namespaces[i].at_once);
-        later = MAX(later, r->namespaces[i].later);
-    }
-    if (r->is_safe) return "safe: every namespace could be read and written throughout";
-    if (at_once == SHERD_FATE_LOST) return "not safe: data would be lost";
-    if (at_once == SHERD_FATE_UNREADABLE) return "not safe: some reads and writes would fail";
-    return later == SHERD_FATE_WORKS
-               ? "not safe: some writes would fail until the keeper has marked the nodes out"
-               : "not safe: some writes would fail until nodes are back";
-}
-
-static json_t *json_of_nodes(const bool *nodes)
-{
-    json_t *out = json_array();
-
-    for (int i = 0; i < SHERD_WHATIF_NODES; i++)
-        if (nodes[i]) json_array_append_new(out, json_integer(i));
-    return out;
-}
-
-static void print_json(const struct forecast *f)
-{
-    const struct sherd_whatif_result *r = &f->result;
-    json_t *rows = json_array();
-
-    for (size_t i = 0; i < r->namespace_count; i++) {
-        const struct sherd_whatif_ns *ns = &r->namespaces[i];
-
-        json_array_append_new(
-            rows, json_pack("{s:s, s:s, s:s, s:i, s:i, s:i, s:I, s:I}", "name", ns->name, "at_once",
-                            fates[ns->at_once].key, "later", fates[ns->later].key, "partitions",
-                            ns->partitions, "failing_at_once", ns->failing_at_once, "failing_later",
-                            ns->failing_later, "rebuilt_slots", (json_int_t)ns->rebuilt_slots,
-                            "rebuilt_bytes", (json_int_t)f->rebuilt_bytes[i]));
-    }
-    cli_print_json(
-        json_pack("{s:s, s:i, s:s*, s:b, s:o, s:o, s:b, s:b, s:I, s:o}", "outcome",
-                  r->is_safe ? "OK" : "UNHEALTHY", "exit_code", r->is_safe ? CLI_OK : CLI_UNHEALTHY,
-                  "error", r->is_safe ? NULL : verdict_of(r), "safe", r->is_safe, "nodes",
-                  json_of_nodes(f->question.is_chosen), "already_down", json_of_nodes(r->is_down),
-                  "keeper_remains", r->has_keeper, "marks_out", r->marks_out, "rebuilt_bytes",
-                  (json_int_t)f->all_rebuilt_bytes, "namespaces", rows));
-}
-
 static void print_nodes(const char *label, const bool *nodes)
 {
     bool is_first = true;
@@ -113,19 +56,19 @@ static void print_fate(enum sherd_fate fate, unsigned failing, unsigned partitio
     char cell[CELL_SIZE];
 
     if (fate == SHERD_FATE_WORKS)
-        strlcpy(cell, fates[fate].text, sizeof(cell));
+        strlcpy(cell, fates[fate], sizeof(cell));
     else
-        (void)snprintf(cell, sizeof(cell), "%s (%u/%u)", fates[fate].text, failing, partitions);
+        (void)snprintf(cell, sizeof(cell), "%s (%u/%u)", fates[fate], failing, partitions);
     printf("  %-20s", cell);
 }
 
-static void print_text(const struct forecast *f)
+static void print_text(const struct report_forecast *f)
 {
     const struct sherd_whatif_result *r = &f->result;
     int width = (int)strlen("namespace");
     char size[CLI_SIZE_TEXT];
 
-    puts(verdict_of(r));
+    puts(report_forecast_summary(r));
     print_nodes(f->question.loses_stores ? "nodes lost:" : "nodes stopped:", f->question.is_chosen);
     print_nodes("already down:", r->is_down);
     for (size_t i = 0; i < r->namespace_count; i++)
@@ -152,61 +95,45 @@ static void print_text(const struct forecast *f)
 
 static int choose_zone(const struct cli *cli, const struct cli_session *s, bool *is_chosen)
 {
-    struct sherd_member_info info;
-    bool is_found = false;
     char shown[CLI_SHOWN_SIZE];
 
-    for (uint16_t i = 0; sherd_member_describe(s->client, i, &info); i++)
-        if (info.state != SHERD_MEMBER_REMOVED && strcmp(info.zone, cli->options.zone) == 0)
-            is_found = is_chosen[i] = true;
-    if (is_found) return 0;
+    if (report_forecast_choose_zone(s->client, cli->options.zone, is_chosen)) return 0;
     return cli_fail(
         cli, CLI_NOT_FOUND, "no node is in the zone '%s'; see 'sherd node list'",
         cli_show(shown, (struct sherd_bytes){cli->options.zone, strlen(cli->options.zone)}, 64));
 }
 
-static int ask(const struct cli *cli, const struct cli_session *s, const struct cli_health *h,
-               struct forecast *f)
+static int ask(const struct cli *cli, const struct report_health *h, struct report_forecast *f)
 {
-    const json_t *candidates = json_object_get(h->keeper, "candidates");
-    struct cli_space spaces[SHERD_NS_MAX];
     enum sherd_outcome outcome = SHERD_OK;
-
-    for (size_t i = 0; i < json_array_size(candidates); i++) {
-        json_int_t id = json_integer_value(json_array_get(candidates, i));
-
-        if (id >= 0 && id < SHERD_WHATIF_NODES) f->question.can_be_keeper[id] = true;
-    }
-
-    int rc = sherd_whatif(s->client, &f->question, &outcome, &f->result);
+    int rc = report_forecast_ask(h, f, &outcome);
 
     if (rc != 0) return cli_fail_errno(cli, rc);
     if (outcome == SHERD_NOT_FOUND)
         return cli_fail(cli, CLI_NOT_FOUND, "the cluster has no such node; see 'sherd node list'");
-    if (outcome != SHERD_OK) return cli_fail_outcome(cli, (struct sherd_bytes){"", 0}, outcome);
+    return outcome != SHERD_OK ? cli_fail_outcome(cli, (struct sherd_bytes){"", 0}, outcome) : 0;
+}
 
-    size_t count = cli_space_sum(h, s, spaces);
-
-    for (size_t i = 0; i < f->result.namespace_count; i++) {
-        const struct sherd_whatif_ns *ns = &f->result.namespaces[i];
-
-        f->rebuilt_bytes[i] = cli_space_of_slots(spaces, count, ns->name, ns->rebuilt_slots);
-        f->all_rebuilt_bytes += f->rebuilt_bytes[i];
-    }
-    return 0;
+static void print(const struct cli *cli, const struct report_forecast *f)
+{
+    if (cli->options.json)
+        cli_health_print_json(report_forecast_json(f),
+                              f->result.is_safe ? NULL : report_forecast_summary(&f->result));
+    else
+        print_text(f);
 }
 
 static int run(const struct cli *cli, bool loses_stores)
 {
-    struct forecast f = {.question.loses_stores = loses_stores};
-    struct cli_health health = {0};
+    struct report_forecast f = {.question.loses_stores = loses_stores};
+    struct report_health health = {0};
     struct cli_session session;
     int code = 0;
 
     if (cli->count == 0 && !cli->options.zone)
         return cli_fail(cli, CLI_USAGE, "name the nodes, such as 1,4, or give --zone");
     if (cli->count != 0) code = choose_listed(cli, cli->words[0], f.question.is_chosen);
-    if (code == 0) code = cli_session_open(cli, CLI_HEALTH_TIMEOUT_MS, &session);
+    if (code == 0) code = cli_session_open(cli, REPORT_HEALTH_TIMEOUT_MS, &session);
     if (code != 0) return code;
     code = cli_health_ask(cli, &session, &health);
     if (code == 0 && cli->options.zone && health.has_info)
@@ -214,12 +141,12 @@ static int run(const struct cli *cli, bool loses_stores)
     else if (code == 0 && cli->options.zone)
         code = cli_fail_outcome(cli, (struct sherd_bytes){"", 0},
                                 health.refusal != SHERD_OK ? health.refusal : SHERD_NO_QUORUM);
-    if (code == 0) code = ask(cli, &session, &health, &f);
+    if (code == 0) code = ask(cli, &health, &f);
     if (code == 0) {
-        (cli->options.json ? print_json : print_text)(&f);
+        print(cli, &f);
         code = f.result.is_safe ? CLI_OK : CLI_UNHEALTHY;
     }
-    cli_health_fini(&health);
+    report_health_fini(&health);
     cli_session_close(&session);
     return code;
 }

@@ -236,12 +236,12 @@ static unsigned find_dead(const struct cli_servers *servers, unsigned first, uns
 
 static bool is_ready(struct cli_session *s, unsigned node, bool live)
 {
-    struct cli_node stats;
+    struct report_node stats;
 
     cli_node_read(s, (uint16_t)node, &stats);
 
     bool answers = stats.stats != NULL && (!live || stats.live > 0);
-    cli_node_fini(&stats);
+    report_node_fini(&stats);
     return answers;
 }
 

@@ -1,4 +1,4 @@
-#include "client/cli/admin/snapshot.h"
+#include "client/report/snapshot.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -13,6 +13,7 @@ struct kind {
 };
 
 struct totals {
+    const struct sherd_user *viewer;
     struct kind kinds[KINDS_MAX];
     size_t kind_count;
     const json_t *bounds_us;
@@ -40,15 +41,15 @@ static bool has_same(const json_t *a, const json_t *b, const char *name)
 
 static struct period period_of(const json_t *before, const json_t *now)
 {
-    uint64_t from_ms = cli_stats_number(before, NULL, "uptime_ms");
-    uint64_t to_ms = cli_stats_number(now, NULL, "uptime_ms");
+    uint64_t from_ms = report_stats_number(before, NULL, "uptime_ms");
+    uint64_t to_ms = report_stats_number(now, NULL, "uptime_ms");
 
     if (!json_is_object(before)) return (struct period){.now = now};
     if (to_ms < from_ms || !has_same(before, now, "incarnation") ||
-        cli_stats_number(now, NULL, "cpu_us") < cli_stats_number(before, NULL, "cpu_us")) {
+        report_stats_number(now, NULL, "cpu_us") < report_stats_number(before, NULL, "cpu_us")) {
         /* Include the time that it was down, or its first requests would look like a spike. */
-        double passed_ms = (double)cli_stats_number(now, NULL, "wall_ms") -
-                           (double)cli_stats_number(before, NULL, "wall_ms");
+        double passed_ms = (double)report_stats_number(now, NULL, "wall_ms") -
+                           (double)report_stats_number(before, NULL, "wall_ms");
 
         return (struct period){NULL, now, MAX((double)to_ms, passed_ms) / 1000};
     }
@@ -132,7 +133,8 @@ static void add_node(struct totals *t, const struct period *p)
     t->repaired += counter_rate(p, "recovery", "repaired");
     t->rebuilt_bytes += counter_rate(p, "recovery", "rebuilt_bytes");
     for (size_t i = 0; i < json_array_size(rows); i++)
-        add_operations(t, p, json_array_get(rows, i));
+        if (report_may_see(t->viewer, text_of(json_array_get(rows, i), "ns")))
+            add_operations(t, p, json_array_get(rows, i));
 }
 
 /* Interpolates within the bucket, as Prometheus does. Above the last bound, it gives that bound. */
@@ -207,16 +209,21 @@ static void add_hot_key(json_t *sums, const json_t *row)
 }
 
 /* Each client reports to one node, so a key's rate is the sum over the nodes. */
-static json_t *json_of_hot_keys(const struct cli_health *h)
+static json_t *json_of_hot_keys(const struct report_health *h, const struct sherd_user *viewer)
 {
     json_t *sums = json_array(), *hottest = json_array(), *row;
     size_t i;
 
+    if (viewer != NULL && viewer->prefix[0] != '\0') {
+        json_decref(sums);
+        return hottest;
+    }
     for (size_t node = 0; node < h->count; node++) {
         const json_t *rows = json_object_get(h->nodes[node].stats, "hot_keys");
 
         for (i = 0; i < json_array_size(rows); i++)
-            add_hot_key(sums, json_array_get(rows, i));
+            if (report_may_see(viewer, text_of(json_array_get(rows, i), "ns")))
+                add_hot_key(sums, json_array_get(rows, i));
     }
     json_array_foreach(sums, i, row)
     {
@@ -228,7 +235,7 @@ static json_t *json_of_hot_keys(const struct cli_health *h)
     return hottest;
 }
 
-static json_t *json_of_node(size_t id, const struct cli_node *node, const struct period *p)
+static json_t *json_of_node(size_t id, const struct report_node *node, const struct period *p)
 {
     bool has_rates = p->seconds > 0;
 
@@ -244,11 +251,11 @@ static json_t *json_of_node(size_t id, const struct cli_node *node, const struct
         (json_int_t)node->bytes, "bytes_max", (json_int_t)node->bytes_max, "memory_tier_bytes",
         (json_int_t)node->memory.bytes, "memory_tier_bytes_max", (json_int_t)node->memory.bytes_max,
         "repairs_waiting", (json_int_t)node->repairs, "repair_percent",
-        figure(node->total > 0 && !cli_node_is_settled(node),
+        figure(node->total > 0 && !report_node_is_settled(node),
                100 * (double)MIN(node->done, node->total) / (double)MAX(node->total, 1)));
 }
 
-static json_t *json_of_repairs(const struct cli_health *h, const struct totals *t)
+static json_t *json_of_repairs(const struct report_health *h, const struct totals *t)
 {
     return json_pack(
         "{s:o, s:i, s:o, s:o}", "degraded_partitions",
@@ -257,9 +264,10 @@ static json_t *json_of_repairs(const struct cli_health *h, const struct totals *
         "rebuilt_bytes_per_second", figure(t->has_rates, t->rebuilt_bytes));
 }
 
-json_t *cli_snapshot_take(json_t *history, const struct cli_health *h)
+json_t *report_snapshot_take(json_t *history, const struct report_health *h,
+                             const struct sherd_user *viewer)
 {
-    struct totals totals = {0};
+    struct totals totals = {.viewer = viewer};
     json_t *nodes = json_array(), *snapshot;
 
     for (size_t i = 0; i < h->count; i++) {
@@ -273,9 +281,10 @@ json_t *cli_snapshot_take(json_t *history, const struct cli_health *h)
         json_array_append_new(nodes, json_of_node(i, &h->nodes[i], &period));
         if (h->nodes[i].stats != NULL) json_array_set(history, i, h->nodes[i].stats);
     }
-    snapshot = json_pack("{s:I, s:I, s:o, s:o, s:o}", "time_ms", (json_int_t)h->asked_wall_ms,
-                         "nodes_answering", (json_int_t)(h->members - h->silent), "nodes", nodes,
-                         "repairs", json_of_repairs(h, &totals), "hot_keys", json_of_hot_keys(h));
+    snapshot =
+        json_pack("{s:I, s:I, s:o, s:o, s:o}", "time_ms", (json_int_t)h->asked_wall_ms,
+                  "nodes_answering", (json_int_t)(h->members - h->silent), "nodes", nodes,
+                  "repairs", json_of_repairs(h, &totals), "hot_keys", json_of_hot_keys(h, viewer));
     set_operations(snapshot, &totals);
     return snapshot;
 }

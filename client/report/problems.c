@@ -1,15 +1,18 @@
-#include "client/cli/admin/problems.h"
+#include "client/report/problems.h"
 
 #include <stdarg.h>
+#include <stdio.h>
 
-#include "client/cli/cli.h"
+#include "client/report/text.h"
+
+enum { TEXT_SIZE = 512 };
 
 enum {
-    LOSS = CLI_EFFECT_LOSS | CLI_EFFECT_NEEDS_HELP,
-    RISK = CLI_EFFECT_RISK,
-    FEWER_SHARDS = CLI_EFFECT_FEWER_SHARDS,
-    REFUSALS = CLI_EFFECT_REFUSALS,
-    HELP = CLI_EFFECT_NEEDS_HELP,
+    LOSS = REPORT_EFFECT_LOSS | REPORT_EFFECT_NEEDS_HELP,
+    RISK = REPORT_EFFECT_RISK,
+    FEWER_SHARDS = REPORT_EFFECT_FEWER_SHARDS,
+    REFUSALS = REPORT_EFFECT_REFUSALS,
+    HELP = REPORT_EFFECT_NEEDS_HELP,
 };
 
 #define ACCEPT_LOSS                                                                             \
@@ -23,124 +26,125 @@ static const struct {
     const char *title;
     unsigned effects;
     const char *step;
-} kinds[CLI_PROBLEM_KINDS] = {
-    [CLI_PROBLEM_LOST_WITH_NODES_DOWN] = {
+} kinds[REPORT_PROBLEM_KINDS] = {
+    [REPORT_PROBLEM_LOST_WITH_NODES_DOWN] = {
         "partitions are lost", LOSS,
         "First bring back every node that is down or was marked out, with its store."
         ACCEPT_LOSS},
-    [CLI_PROBLEM_LOST_WITH_NODES_UP] = {
+    [REPORT_PROBLEM_LOST_WITH_NODES_UP] = {
         "partitions are lost", LOSS,
         "No node is down, so restart those that came back empty with their old stores."
         ACCEPT_LOSS},
-    [CLI_PROBLEM_LOST_VALUES] = {
+    [REPORT_PROBLEM_LOST_VALUES] = {
         "values are lost", LOSS,
         "List the keys with 'sherd scan --lost' (add -n NAME for another namespace), and write "
         "them again from a backup. Then delete the rest with 'sherd recover --accept-loss'."},
-    [CLI_PROBLEM_LOST_ON_NODE] = {
+    [REPORT_PROBLEM_LOST_ON_NODE] = {
         "partitions are lost", LOSS, NULL},
-    [CLI_PROBLEM_NO_MAP] = {
+    [REPORT_PROBLEM_NO_MAP] = {
         "the cluster is not running", HELP,
         "Start all servers, and check that this machine reaches them. A new cluster begins once "
         "the keeper has reached every node."},
-    [CLI_PROBLEM_OUTAGE] = {
+    [REPORT_PROBLEM_OUTAGE] = {
         "too few nodes are serving", HELP,
         "Bring back the nodes that are not serving, with their stores. 'sherd ns show NAME' "
         "gives the number of shards that a write needs (min-shards)."},
-    [CLI_PROBLEM_NEEDED_NODES] = {
+    [REPORT_PROBLEM_NEEDED_NODES] = {
         "some values depend on nodes that have failed", RISK | HELP,
         "Start or fix the nodes that are marked out or cannot write, with their stores. If "
         "those are gone for good, 'sherd recover --accept-loss' goes on without these values."},
-    [CLI_PROBLEM_LAST_SHARDS] = {
+    [REPORT_PROBLEM_LAST_SHARDS] = {
         "one more failure may lose data", RISK,
         "Until the cluster is healthy, replace no disk, and restart no node that keeps data in "
         "memory."},
-    [CLI_PROBLEM_REFUSED] = {
+    [REPORT_PROBLEM_REFUSED] = {
         "the keeper does not admit a node", HELP,
         "Correct what the keeper reports below, and restart that node. Keep its store until the "
         "cluster is healthy."},
-    [CLI_PROBLEM_WRONG_FILE] = {
+    [REPORT_PROBLEM_WRONG_FILE] = {
         "the configuration does not match the cluster", HELP,
         "Use a configuration file that lists all nodes of the cluster, in the same order as the "
         "servers' files."},
-    [CLI_PROBLEM_NOT_ADDED] = {
+    [REPORT_PROBLEM_NOT_ADDED] = {
         "this file lists nodes that the cluster does not have", HELP,
         "Add each with 'sherd node add ENDPOINT', or remove them from this file."},
-    [CLI_PROBLEM_UNREACHABLE] = {
+    [REPORT_PROBLEM_UNREACHABLE] = {
         "not all nodes answer", FEWER_SHARDS | HELP,
         "Start each node that does not answer (in a local cluster: 'sherd cluster start'). If "
         "it is running, check its log and the network."},
-    [CLI_PROBLEM_NOT_STARTED] = {
+    [REPORT_PROBLEM_NOT_STARTED] = {
         "a node was added and has not started", HELP,
         "Start its server with 'sherd-server --join SEEDS --endpoint ENDPOINT', or take it out "
         "again with 'sherd node remove NODE'. It holds no data yet."},
-    [CLI_PROBLEM_MOVED] = {
+    [REPORT_PROBLEM_MOVED] = {
         "a node has another address in this file", HELP,
         "If the node has moved, run 'sherd node set NODE --endpoint ENDPOINT'; see "
         "'Move a node to another address' in docs/operations.md."},
-    [CLI_PROBLEM_UNCONFIRMED] = {
+    [REPORT_PROBLEM_UNCONFIRMED] = {
         "a restarted node is not serving yet", FEWER_SHARDS | HELP,
         "Start the keeper's node and the other nodes, so that they can confirm the store. As a "
         "last resort, restart the node with --accept-old-store, which may bring back old "
         "values."},
-    [CLI_PROBLEM_STORE_FAULT] = {
+    [REPORT_PROBLEM_STORE_FAULT] = {
         "a disk refuses writes", REFUSALS | HELP,
         "Free space on the disk of the node that refuses writes, or replace the disk if it is "
         "failing."},
-    [CLI_PROBLEM_FULL] = {
+    [REPORT_PROBLEM_FULL] = {
         "a node is full", REFUSALS | HELP,
         "Delete keys or drop a namespace, or give the full node more disk space or memory and "
         "restart it."},
-    [CLI_PROBLEM_CLOCK] = {
+    [REPORT_PROBLEM_CLOCK] = {
         "a node's clock is wrong", REFUSALS | HELP,
         "Correct that node's clock, for example with NTP, or stop the node."},
-    [CLI_PROBLEM_NO_CANDIDATE] = {
+    [REPORT_PROBLEM_NO_CANDIDATE] = {
         "no server can become the keeper", HELP,
         "Fix what the nodes report below about etcd or keeper_dir. A server then becomes the "
         "keeper, the cluster's controller, by itself."},
-    [CLI_PROBLEM_KEEPER_UNREACHABLE] = {
+    [REPORT_PROBLEM_KEEPER_UNREACHABLE] = {
         "the keeper does not answer", HELP,
         "Start a node that can run the keeper, the cluster's controller (its file sets etcd or "
         "keeper_dir). If one is running, check that the keeper's port can be reached."},
-    [CLI_PROBLEM_KEEPER_CHANGES] = {
+    [REPORT_PROBLEM_KEEPER_CHANGES] = {
         "the keeper does not answer", 0,
         "If the keeper has failed, another server takes over within seconds. If this lasts, check "
         "that the keeper's port can be reached from here, and read the servers' logs."},
-    [CLI_PROBLEM_KEEPER_FAULT] = {
+    [REPORT_PROBLEM_KEEPER_FAULT] = {
         "the keeper cannot store its map", HELP,
         "Free space in etcd or on the disk that holds keeper_dir, or fix that disk."},
-    [CLI_PROBLEM_TAKEOVER_WITHOUT_MAP] = {
+    [REPORT_PROBLEM_TAKEOVER_WITHOUT_MAP] = {
         "the keeper has lost its map", HELP,
         "Start a node that still has its store. Use --init only if all nodes have lost theirs."},
-    [CLI_PROBLEM_TAKEOVER_WAITS] = {
+    [REPORT_PROBLEM_TAKEOVER_WAITS] = {
         "the keeper needs more nodes to restore its map", HELP,
         "Start the nodes that are down. Start a node with an empty folder if its store is gone."},
-    [CLI_PROBLEM_NOT_REPORTING] = {
+    [REPORT_PROBLEM_NOT_REPORTING] = {
         "a node does not report to the keeper", HELP,
         "Check that no firewall blocks the keeper's port or the other nodes' ports, and that the "
         "node's disk responds."},
-    [CLI_PROBLEM_GETS_NO_MAP] = {
+    [REPORT_PROBLEM_GETS_NO_MAP] = {
         "a node does not hear the keeper", HELP,
         "Check whether the network between the keeper and that node drops large packets (MTU)."},
-    [CLI_PROBLEM_OPENING] = {
+    [REPORT_PROBLEM_OPENING] = {
         "a node is starting", FEWER_SHARDS, NULL},
-    [CLI_PROBLEM_DEGRADED] = {
+    [REPORT_PROBLEM_DEGRADED] = {
         "some partitions lack a shard", FEWER_SHARDS, NULL},
-    [CLI_PROBLEM_REBUILD] = {
+    [REPORT_PROBLEM_REBUILD] = {
         "a node is being rebuilt", FEWER_SHARDS, NULL},
-    [CLI_PROBLEM_REPAIR] = {
+    [REPORT_PROBLEM_REPAIR] = {
         "repairs are under way", FEWER_SHARDS, NULL},
-    [CLI_PROBLEM_MAP_CHANGE] = {
+    [REPORT_PROBLEM_MAP_CHANGE] = {
         "the cluster map is changing", 0, NULL},
-    [CLI_PROBLEM_UNDECIDED] = {
+    [REPORT_PROBLEM_UNDECIDED] = {
         "some writes were left unfinished", 0,
         "Wait for the nodes to finish or undo these writes. If they stay, 'sherd txn ls' lists "
         "the keys that wait for a transaction."},
 };
 /* clang-format on */
 
-void cli_problems_add(struct cli_problems *problems, enum cli_problem kind, const char *format, ...)
+void report_problems_add(struct report_problems *problems, enum report_problem kind,
+                         const char *format, ...)
 {
-    char text[512];
+    char text[TEXT_SIZE];
     size_t position = 0;
     va_list args;
 
@@ -150,33 +154,61 @@ void cli_problems_add(struct cli_problems *problems, enum cli_problem kind, cons
     va_end(args);
     for (size_t i = 0; i <= kind; i++)
         position += problems->counts[i];
-    json_array_insert_new(problems->texts, position, cli_json_text(text));
+    json_array_insert_new(problems->texts, position, report_json_text(text));
     problems->counts[kind]++;
 }
 
-unsigned cli_problems_effects(const struct cli_problems *problems)
+void report_problems_add_of(struct report_problems *problems, enum report_problem kind,
+                            const char *ns, const char *what)
+{
+    char text[TEXT_SIZE];
+
+    snprintf(text, sizeof(text), "namespace '%s' has %s", ns, what);
+    if (problems->namespaces == NULL) problems->namespaces = json_object();
+    if (json_object_set_new(problems->namespaces, text, json_string(ns)) == 0)
+        report_problems_add(problems, kind, "%s", text);
+}
+
+json_t *report_problems_texts(const struct report_problems *problems,
+                              const struct sherd_user *viewer)
+{
+    json_t *texts = json_array(), *text;
+    size_t i;
+
+    json_array_foreach(problems->texts, i, text)
+    {
+        const char *sentence = json_string_value(text);
+        const json_t *ns = sentence ? json_object_get(problems->namespaces, sentence) : NULL;
+
+        if (ns == NULL || report_may_see(viewer, json_string_value(ns)))
+            json_array_append(texts, text);
+    }
+    return texts;
+}
+
+unsigned report_problems_effects(const struct report_problems *problems)
 {
     unsigned effects = 0;
 
-    for (size_t i = 0; i < LEN(kinds); i++)
+    for (size_t i = 0; i < REPORT_PROBLEM_KINDS; i++)
         if (problems->counts[i] > 0) effects |= kinds[i].effects;
     return effects;
 }
 
-const char *cli_problems_title(const struct cli_problems *problems)
+const char *report_problems_title(const struct report_problems *problems)
 {
-    for (size_t i = 0; i < LEN(kinds); i++)
+    for (size_t i = 0; i < REPORT_PROBLEM_KINDS; i++)
         if (problems->counts[i] > 0) return kinds[i].title;
     return NULL;
 }
 
-json_t *cli_problems_next_steps(const struct cli_problems *problems)
+json_t *report_problems_next_steps(const struct report_problems *problems)
 {
     json_t *steps = json_array();
     const char *last = "Run 'sherd status --wait 10min', which waits until the cluster is healthy.";
 
-    if (cli_problems_title(problems) == NULL) return steps;
-    for (size_t i = 0; i < LEN(kinds); i++)
+    if (report_problems_title(problems) == NULL) return steps;
+    for (size_t i = 0; i < REPORT_PROBLEM_KINDS; i++)
         if (problems->counts[i] > 0 && kinds[i].step != NULL)
             json_array_append_new(steps, json_string(kinds[i].step));
     if (json_array_size(steps) == 0)

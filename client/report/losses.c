@@ -1,9 +1,9 @@
-#include "client/cli/admin/losses.h"
+#include "client/report/losses.h"
 
 #include <string.h>
 #include <sys/param.h>
 
-#include "client/cli/cli.h"
+#include "client/report/text.h"
 
 enum { COUNT_WITHIN_MS = 1000 };
 
@@ -39,7 +39,7 @@ static bool has_ended(enum sherd_outcome outcome)
 }
 
 struct count {
-    struct cli_losses *losses;
+    struct report_losses *losses;
     uint64_t until_ms;
     bool is_late;
 };
@@ -49,7 +49,7 @@ static bool count_key(void *context, const struct sherd_scanned *key)
     struct count *c = context;
 
     c->losses->values += key->is_lost;
-    c->is_late = cli_now_ms() > c->until_ms;
+    c->is_late = report_now_ms() > c->until_ms;
     return !c->is_late;
 }
 
@@ -58,7 +58,7 @@ static int count_in(struct sherd_client *client, const char *name, uint32_t ns, 
 {
     const struct sherd_scan_options options = {.ns = ns}, reserved = {.ns = ns | SHERD_NS_RESERVED};
     struct count *c = context;
-    struct cli_losses *losses = c->losses;
+    struct report_losses *losses = c->losses;
     uint64_t before = losses->values;
     int rc = sherd_scan_keys(client, &options, count_key, c, outcome);
 
@@ -71,15 +71,15 @@ static int count_in(struct sherd_client *client, const char *name, uint32_t ns, 
     return rc;
 }
 
-void cli_losses_count(struct sherd_client *client, uint64_t estimate, struct cli_losses *out)
+void report_losses_count(struct sherd_client *client, uint64_t estimate, struct report_losses *out)
 {
-    struct count c = {.losses = out, .until_ms = cli_now_ms() + COUNT_WITHIN_MS};
+    struct count c = {.losses = out, .until_ms = report_now_ms() + COUNT_WITHIN_MS};
     enum sherd_outcome outcome = SHERD_OK;
 
-    *out = (struct cli_losses){.is_exact = true};
+    *out = (struct report_losses){.is_exact = true};
     if (estimate == 0) return;
     if (visit_stores(client, count_in, &c, &outcome) != 0 || outcome != SHERD_OK)
-        *out = (struct cli_losses){.values = MAX(out->values, estimate)};
+        *out = (struct report_losses){.values = MAX(out->values, estimate)};
 }
 
 static int delete_in(struct sherd_client *client, const char *name, uint32_t ns, void *context,
@@ -96,7 +96,8 @@ static int delete_in(struct sherd_client *client, const char *name, uint32_t ns,
     return rc;
 }
 
-int cli_losses_delete(struct sherd_client *client, uint64_t *deleted, enum sherd_outcome *outcome)
+int report_losses_delete(struct sherd_client *client, uint64_t *deleted,
+                         enum sherd_outcome *outcome)
 {
     *deleted = 0;
     return visit_stores(client, delete_in, deleted, outcome);

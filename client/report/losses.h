@@ -1,12 +1,12 @@
 /* losses.h - the single values that are LOST, in all namespaces: `status` counts them, and
  * `recover --accept-loss` deletes them. Both mean the keys that `scan --lost` lists, and those of
  * the reserved key spaces. */
-#ifndef SHERD_CLIENT_CLI_ADMIN_LOSSES_H
-#define SHERD_CLIENT_CLI_ADMIN_LOSSES_H
+#ifndef SHERD_CLIENT_REPORT_LOSSES_H
+#define SHERD_CLIENT_REPORT_LOSSES_H
 
 #include <sherd/sherd.h>
 
-struct cli_losses {
+struct report_losses {
     uint64_t values;
     bool is_exact; /* else `values` is an estimate */
     /* The namespaces that have some. Empty if the count is not exact. */
@@ -21,10 +21,11 @@ struct cli_losses {
  * gives the exact number, because markers also stand for values that have expired, and for chunks
  * of values that were replaced. If that scan fails, or takes more than a second, the estimate
  * stays. */
-void cli_losses_count(struct sherd_client *client, uint64_t estimate, struct cli_losses *out);
+void report_losses_count(struct sherd_client *client, uint64_t estimate, struct report_losses *out);
 
 /* As sherd_delete_lost(), for all namespaces. Lost partitions are passed over, and leave the
  * outcome OK. */
-int cli_losses_delete(struct sherd_client *client, uint64_t *deleted, enum sherd_outcome *outcome);
+int report_losses_delete(struct sherd_client *client, uint64_t *deleted,
+                         enum sherd_outcome *outcome);
 
 #endif
