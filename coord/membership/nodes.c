@@ -189,7 +189,7 @@ static unsigned count_others(const struct sherd_map *map, uint8_t pool, uint16_t
     return count;
 }
 
-static struct sherd_node_verdict judge_leave(const struct sherd_map *map, uint16_t node)
+struct sherd_node_verdict sherd_node_leave_judge(const struct sherd_map *map, uint16_t node)
 {
     struct sherd_node_verdict v = verdict(SHERD_NODE_ACCEPTED, node);
 
@@ -218,9 +218,10 @@ struct sherd_node_verdict sherd_node_change_judge(const struct sherd_node_change
         return verdict(SHERD_NODE_NOT_NOW, c->node);
     if (c->action == SHERD_NODE_ADD) return judge_add(c, map);
     if (c->action == SHERD_NODE_REMOVE && c->node < map->node_count)
-        return judge_leave(map, c->node);
+        return sherd_node_leave_judge(map, c->node);
     if (!sherd_map_has_node(map, c->node)) return verdict(SHERD_NODE_UNKNOWN, c->node);
-    return c->action == SHERD_NODE_DRAIN ? judge_leave(map, c->node) : judge_set(c, m, now_ms);
+    return c->action == SHERD_NODE_DRAIN ? sherd_node_leave_judge(map, c->node)
+                                         : judge_set(c, m, now_ms);
 }
 
 /* Nothing of an earlier node with this id stays, so that its store is a stranger to the next. */

@@ -66,6 +66,9 @@ static inline bool sherd_map_node_takes_slots(const struct sherd_map *map, uint1
 /* The namespace of the pool whose code needs the most nodes. NULL: the pool holds none. */
 const struct sherd_namespace *sherd_map_widest_in_pool(const struct sherd_map *map, uint8_t pool);
 
+/* Whether enough nodes would be left without this one. */
+struct sherd_node_verdict sherd_node_leave_judge(const struct sherd_map *map, uint16_t node);
+
 /* How many nodes count. */
 unsigned sherd_map_count_nodes(const struct sherd_map *map);
 

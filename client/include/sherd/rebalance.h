@@ -76,6 +76,18 @@ struct sherd_whatif_result {
 SHERD_API int sherd_whatif(struct sherd_client *c, const struct sherd_whatif *question,
                            enum sherd_outcome *outcome, struct sherd_whatif_result *out);
 
+struct sherd_drain {
+    bool is_possible; /* enough nodes would be left; otherwise `why` has a sentence */
+    char why[128];
+    size_t namespace_count;
+    struct sherd_rebalance_ns namespaces[SHERD_NS_MAX]; /* `remaining`: the node's slots */
+};
+
+/* Says what sherd_member_drain() would move off the node, and changes nothing. NOT_FOUND: the node
+ * is no member. *out is valid if the outcome is SHERD_OK. */
+SHERD_API int sherd_whatif_drain(struct sherd_client *c, uint16_t node, enum sherd_outcome *outcome,
+                                 struct sherd_drain *out);
+
 #ifdef __cplusplus
 }
 #endif

@@ -1,0 +1,1 @@
+sherd_add_script(cluster gateway_state LONG SECONDS 30)
