@@ -12,6 +12,12 @@ class Contract(Case):
     def test_a_gateway_reports_its_health(self):
         self.assertEqual(self.ok("GET", "/health").body, b"")
 
+    def test_a_gateway_reports_the_state_of_the_cluster(self):
+        for path in ("status", "top", "du", "whatif/stop?nodes=0", "whatif/lose?nodes=0"):
+            self.assertTrue(self.ok("GET", "/v1/" + path).json["nodes"])
+        for path in ("rebalance", "whatif/drain?node=0"):
+            self.assertTrue(self.ok("GET", "/v1/" + path).json["slots"])
+
     def test_a_gateway_reports_the_context_of_the_nodes(self):
         self.assertTrue(self.ok("GET", "/context").json["nodes"])
 
