@@ -13,6 +13,7 @@
 #include "client/gateway/options.h"
 #include "client/gateway/s3/collector.h"
 #include "client/gateway/s3/s3.h"
+#include "client/gateway/search/search.h"
 #include "client/gateway/security.h"
 #include "client/gateway/worker.h"
 
@@ -80,6 +81,12 @@ static bool serve(struct gateway *gateway, struct gateway_endpoint *endpoints, s
     return is_clean;
 }
 
+static bool start_search(struct gateway *gateway)
+{
+    gateway->search = search_start(&gateway->cluster, &gateway->search_settings);
+    return gateway->search != NULL;
+}
+
 int main(int argc, char **argv)
 {
     static struct gateway_options options;
@@ -100,6 +107,7 @@ int main(int argc, char **argv)
     fit_descriptors(&options.gateway);
     options.gateway.started_ms = gateway_now_ms();
     if (!gateway_security_start(&options) ||
+        (options.needs_search && !start_search(&options.gateway)) ||
         gateway_monitor_open(&options.gateway, &options.metrics, &monitor) < 0)
         _exit(SHERD_EXIT_ENVIRONMENT);
     if (options.needs_access_keys && (collector = s3_collector_start(&options.gateway)) == NULL)
@@ -118,6 +126,7 @@ int main(int argc, char **argv)
     if (!is_clean) _exit(SHERD_EXIT_ENVIRONMENT); /* unfinished requests still hold their memory */
     s3_collector_stop(collector);
     gateway_monitor_close(monitor);
+    search_stop(options.gateway.search);
     gateway_security_stop(&options.gateway);
     return EXIT_SUCCESS;
 }

@@ -11,6 +11,7 @@
 #include "client/gateway/memcached/memcached.h"
 #include "client/gateway/redis/redis.h"
 #include "client/gateway/s3/s3.h"
+#include "client/gateway/search/search.h"
 
 enum { CONNECTIONS_MAX = 1 << 20, ERROR_SIZE = 512, UPLOAD_IDLE_MS = 7 * 24 * 3600 * 1000 };
 
@@ -27,6 +28,8 @@ static const struct sherd_option table[] = {
     {"s3", "ADDR", .help = "listen for S3 clients", .repeats = true},
     {"s3-domain", "NAME", .help = "the host BUCKET.NAME names a bucket, as BUCKET.localhost does"},
     {"s3-upload-idle", "TIME", .help = "abort multipart uploads that pause so long (default: 7d)"},
+    {"search-dir", "DIR", .help = "the folder of the search indexes (default: a temporary one)"},
+    {"search-share", "I/N", .help = "index only share I of N of the partitions (default: 1/1)"},
     {"threads", "N", .help = "threads that serve clients (default: 1)"},
     {"max-connections", "N", .help = "connections of all protocols together (default: 16384)"},
     {"near-cache", "SIZE", .help = "answer reads from so much memory of the gateway (default: 0)"},
@@ -81,6 +84,7 @@ static void add_addresses(struct gateway_options *o)
         if (o->address_count == GATEWAY_ADDRESSES_MAX)
             sherd_daemon_fail(SHERD_EXIT_USAGE, "at most %d addresses can be given",
                               GATEWAY_ADDRESSES_MAX);
+        o->needs_search |= *protocol == &http_protocol;
         o->needs_access_keys |= *protocol == &s3_protocol;
         o->addresses[o->address_count].protocol = *protocol;
         o->addresses[o->address_count++].text = o->arguments.all[i].value;
@@ -102,6 +106,27 @@ static void set_s3(struct gateway_options *o)
     if (idle && (sherd_parse_duration(idle->value, 0, idle_ms) < 0 || *idle_ms == 0))
         sherd_daemon_fail(SHERD_EXIT_USAGE, "%s must be a time such as 12h or 7d, not '%s'",
                           idle->origin, idle->value);
+}
+
+static void set_search(struct gateway_options *o)
+{
+    const struct sherd_argument *share = sherd_arguments_find(&o->arguments, "search-share");
+    const char *dir = sherd_arguments_value(&o->arguments, "search-dir");
+    struct search_settings *settings = &o->gateway.search_settings;
+    char index[3], count[3], more;
+
+    *settings = (struct search_settings){.dir = dir && *dir != '\0' ? dir : NULL, .shares = 1};
+    if (!share || *share->value == '\0') return;
+
+    bool is_good = sscanf(share->value, " %2[0-9] / %2[0-9] %c", index, count, &more) == 2;
+    long long shares = is_good ? strtonum(count, 1, SEARCH_SHARES_MAX, NULL) : 0;
+    long long own = shares > 0 ? strtonum(index, 1, shares, NULL) : 0;
+    if (own == 0)
+        sherd_daemon_fail(SHERD_EXIT_USAGE,
+                          "%s must be I/N with I from 1 to N, and N at most %d, not '%s'",
+                          share->origin, SEARCH_SHARES_MAX, share->value);
+    settings->share = (unsigned)own - 1;
+    settings->shares = (unsigned)shares;
 }
 
 /* Each thread gets an equal share. */
@@ -208,6 +233,7 @@ void gateway_options_parse(struct gateway_options *o, int argc, char **argv)
     set_cluster(o);
     add_addresses(o);
     set_s3(o);
+    set_search(o);
     cluster->ns = sherd_arguments_value(given, "ns");
     o->gateway.ns = cluster->ns ? cluster->ns : "default";
     o->gateway.threads = number_of(o, "threads", 1, GATEWAY_THREADS_MAX);

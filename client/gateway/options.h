@@ -23,6 +23,7 @@ struct gateway_options {
     char seeds[SHERD_NODES_MAX * SHERD_ENDPOINT_BYTES_MAX]; /* those that SHERD_NODES lists */
     char credential[SHERD_CONF_PATH_BYTES_MAX];
     bool needs_access_keys; /* it serves S3 */
+    bool needs_search;      /* it serves HTTP */
     bool needs_users, needs_tls;
     struct sherd_conf_metrics metrics;
 };

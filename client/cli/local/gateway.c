@@ -40,10 +40,13 @@ static int spawn(const struct cli *cli, const struct cli_place *place, struct ad
     char name[] = "sherd-gateway", dir[] = "--dir", conf[] = "--conf";
     char redis[] = "--redis", memcached[] = "--memcached", http[] = "--http";
     char s3[] = "--s3", metrics[] = "--metrics-port", port[ADDRESS_SIZE];
+    char search[] = "--search-dir", search_dir[CLI_PATH_SIZE];
     unsigned metrics_port = cli_layout_metrics_port(place, CLI_GATEWAY_PROCESS);
     char *argv[] = {name,
                     dir,
                     copy.dir,
+                    search,
+                    search_dir,
                     s3,
                     at->s3,
                     redis,
@@ -56,6 +59,7 @@ static int spawn(const struct cli *cli, const struct cli_place *place, struct ad
                     port,
                     NULL};
 
+    cli_place_file(place->dir, CLI_GATEWAY_PROCESS, "search", search_dir);
     snprintf(port, sizeof(port), "%u", metrics_port);
     if (cli_keys_exist(place->dir)) { /* with its own credential, and not the administrator's */
         cli_place_file(place->dir, CLI_GATEWAY_PROCESS, "conf", copy.conf);
