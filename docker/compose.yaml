@@ -126,7 +126,8 @@ services:
     command: [sherd-gateway]
     env_file: [gateway.env]
     mem_limit: ${GATEWAY_MEMORY_MIB:-2048}m # Its clients' buffers alone may take 1 GiB.
-    volumes: ["gateway-key:/etc/sherd:ro"]
+    environment: {SHERD_SEARCH_DIR: /var/lib/sherd/search}
+    volumes: ["gateway-key:/etc/sherd:ro", "gateway-data:/var/lib/sherd"]
     ports:
       - 127.0.0.1:${REDIS_PORT:-6379}:6379
       - 127.0.0.1:${MEMCACHED_PORT:-11211}:11211
@@ -201,6 +202,7 @@ volumes:
   etcd-0-key:
   etcd-1-key:
   etcd-2-key:
+  gateway-data:
   node-0-data:
   node-1-data:
   node-2-data:

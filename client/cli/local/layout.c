@@ -511,6 +511,8 @@ void cli_layout_remove(const struct cli_place *place, unsigned node_count)
     keeper_of(place, path);
     cli_local_remove(path);
     cli_local_remove(cli_s3_settings_path(place->dir, path));
+    cli_place_file(place->dir, CLI_GATEWAY_PROCESS, "search", path);
+    cli_local_remove(path);
     cli_local_remove(place->conf);
     if (cli_keys_exist(place->dir)) cli_keys_remove(place->dir, node_count);
 }

@@ -46,6 +46,7 @@ spec:
             - {name: SHERD_MEMCACHED, value: "0.0.0.0:11211"}
             - {name: SHERD_HTTP, value: "0.0.0.0:8080"}
             - {name: SHERD_S3, value: "0.0.0.0:9000"}
+            - {name: SHERD_SEARCH_DIR, value: /var/lib/sherd/search}
             {{- if $gateway.plaintext }}
             - {name: SHERD_SECURITY, value: none}
             {{- else }}
@@ -70,7 +71,9 @@ spec:
           resources: {{ toJson $gateway.resources }}
           volumeMounts:
             - {name: keys, mountPath: /etc/sherd, readOnly: true}
+            - {name: search, mountPath: /var/lib/sherd}
       volumes:
+        - {name: search, emptyDir: {}} # A new pod builds its search indexes again.
         - name: keys
           projected:
             defaultMode: 288 # 0440
