@@ -2,7 +2,7 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c ../daemon/*.c ../metrics/*.c ../report/*.c)
 list(FILTER sources EXCLUDE REGEX "/main\\.c$")
 add_library(sherd_gateway_core STATIC ${sources} # also for tests
-  ../base/clock.c ../base/conf.c ../base/conf_values.c
+  ../base/clock.c ../base/conf.c ../base/conf_values.c ../base/origin_url.c
   ../base/conf_settings.c ../../coord/map/settings.c ../base/log.c ../base/refusals.c)
 target_include_directories(sherd_gateway_core PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(sherd_gateway_core PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSION}")

@@ -21,6 +21,17 @@ extern const struct http_handler http_get_status, http_get_top, http_get_du, htt
 extern const struct http_handler http_whatif_stop, http_whatif_lose, http_whatif_drain;
 /* admin/pools.c */
 extern const struct http_handler http_get_pools, http_create_pool, http_set_pool, http_remove_pool;
+/* admin/session.c */
+extern const struct http_handler http_get_session;
+/* admin/ns_changes.c */
+extern const struct http_handler http_create_namespace, http_set_namespace, http_drop_namespace;
+/* admin/settings.c */
+extern const struct http_handler http_get_settings, http_set_setting, http_unset_setting;
+/* admin/members.c */
+extern const struct http_handler http_drain_node, http_activate_node;
+extern const struct http_handler http_pause_rebalance, http_resume_rebalance;
+/* admin/local_nodes.c */
+extern const struct http_handler http_stop_node, http_kill_node, http_start_node;
 /* operations.c */
 extern const struct http_handler http_batch_get, http_batch_put, http_transact;
 extern const struct http_handler http_cache_get, http_cache_set;
