@@ -7,6 +7,7 @@ struct search_settings {
     /* It indexes the partitions whose number leaves the remainder `share` when divided by `shares`.
      * Users count shares from 1, and this counts from 0. */
     unsigned share, shares;
+    const char *peers, *ca; /* the URLs of all shares' gateways, and their authority; or NULL */
 };
 
 #endif
