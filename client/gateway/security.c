@@ -5,6 +5,8 @@
 #include "client/gateway/core/users.h"
 #include "client/gateway/tokens/tokens.h"
 
+enum { ERROR_SIZE = 512 };
+
 static bool start_tls(struct gateway_options *o)
 {
     const struct sherd_conf_gateway *settings = &o->gateway.settings;
@@ -18,11 +20,32 @@ static bool start_tls(struct gateway_options *o)
     return o->gateway.tls != NULL;
 }
 
+/* A file that is missing or damaged is better found now than at the first change. */
+static bool check_admin_credential(const struct gateway *gateway)
+{
+    struct sherd_options options = gateway->cluster;
+    struct sherd_client *client = NULL;
+    char error[ERROR_SIZE];
+
+    if (!gateway->admin_credential) return true;
+    if (!gateway->cluster.credential) {
+        log_error("--admin-credential needs a credential of the gateway's own as well");
+        return false;
+    }
+    options.credential = gateway->admin_credential;
+
+    int rc = sherd_open(&options, &client, error, sizeof(error));
+    if (rc < 0) log_error("--admin-credential cannot be used: %s", error);
+    sherd_close(client);
+    return rc == 0;
+}
+
 bool gateway_security_start(struct gateway_options *o)
 {
     struct gateway *gateway = &o->gateway;
 
-    if (!start_tls(o) || gateway_tokens_start(&gateway->settings, &gateway->tokens) < 0)
+    if (!check_admin_credential(gateway) || !start_tls(o) ||
+        gateway_tokens_start(&gateway->settings, &gateway->tokens) < 0)
         return false;
     /* Otherwise the gateway would lend its own credential to anybody who can reach it. */
     o->needs_users |= gateway->cluster.credential || gateway->tokens;

@@ -189,6 +189,16 @@ static int print_json(const struct cli *cli, const struct cli_place *place, json
     return cli_print_json(result);
 }
 
+static void print_sign_in(const struct cli *cli, const struct cli_place *place)
+{
+    char again[CLI_AGAIN_SIZE];
+
+    cli_place_again(cli, again);
+    printf("sign in as admin with the password in %s/admin.key;\n"
+           "for the dashboard and HTTP, 'sherd user token admin%s' prints a token\n",
+           place->dir, again);
+}
+
 static int print_addresses(const struct cli *cli, const struct cli_place *place)
 {
     json_t *gateway = cli->options.gateway ? cli_gateway_describe(cli, place) : NULL;
@@ -200,9 +210,7 @@ static int print_addresses(const struct cli *cli, const struct cli_place *place)
     print_metrics(cli, place);
     cli_gateway_print_usage(gateway);
     if (gateway != NULL) cli_s3_settings_print(place->dir);
-    if (gateway != NULL && cli_keys_exist(place->dir))
-        puts("sign in as admin with the password in admin.key; for HTTP, 'sherd user token admin' "
-             "prints a token");
+    if (gateway != NULL && cli_keys_exist(place->dir)) print_sign_in(cli, place);
     json_decref(gateway);
     return CLI_OK;
 }

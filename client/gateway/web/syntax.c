@@ -74,16 +74,18 @@ bool http_path_matches(const char *pattern, struct sherd_bytes path, struct sher
     while (!http_text_is(wanted, "{key}")) {
         size_t left = wanted.size;
         struct sherd_bytes name = http_split(&wanted, '/');
-
-        if (name.size == left) return http_bytes_equal(name, path);
-
         size_t size = path.size;
         struct sherd_bytes segment = http_split(&path, '/');
-        if (segment.size == size) return false;
+        bool is_last = name.size == left;
+
+        if (is_last != (segment.size == size)) return false;
         if (http_text_is(name, "{ns}"))
             *ns = segment;
+        else if (http_text_is(name, "{id}") && segment.size != 0)
+            *key = segment;
         else if (!http_bytes_equal(name, segment))
             return false;
+        if (is_last) return true;
     }
     *key = path;
     return true;

@@ -26,7 +26,8 @@ bool http_parse_number(struct sherd_bytes text, uint64_t *out);
 bool http_percent_decode(struct sherd_bytes text, bool is_query, struct gateway_buffer *out);
 
 /* Matches a path against a pattern, in which "{ns}" stands for one segment and "{key}" for all the
- * rest. Both results are still encoded. */
+ * rest. "{id}" is one segment that is not empty, and is returned as the key. Both results are still
+ * encoded. */
 bool http_path_matches(const char *pattern, struct sherd_bytes path, struct sherd_bytes *ns,
                        struct sherd_bytes *key);
 

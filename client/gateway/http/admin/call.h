@@ -16,6 +16,7 @@ struct http_call {
      * it sets `json`, which is the reply; NULL means no memory. Another outcome is the error. */
     enum sherd_outcome (*work)(struct http_call *call, struct sherd_client *client);
     uint32_t timeout_ms; /* of the client; 0: the gateway's */
+    bool is_change;      /* see change.h */
     enum sherd_outcome outcome;
     json_t *json;
     const char *why; /* `work` may set it, as the message of the error */

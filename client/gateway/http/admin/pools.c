@@ -1,12 +1,11 @@
 /* /pools and /pools/{name}: what `sherd pool` does, with the same JSON. */
 #include <sherd/pools.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "client/gateway/http/admin/call.h"
+#include "client/gateway/http/admin/change.h"
 #include "client/gateway/http/routes.h"
 
-enum { CHANGE_MS = 10000, TEXT_SIZE = 2048 };
+enum { TEXT_SIZE = 2048 };
 
 struct question {
     struct http_call call;
@@ -37,36 +36,12 @@ static enum sherd_outcome change(struct http_call *call, struct sherd_client *cl
     int rc = handler == &http_create_pool ? sherd_pool_create(client, q->name, &q->spec, &q->result)
              : handler == &http_set_pool  ? sherd_pool_set(client, q->name, &q->spec, &q->result)
                                           : sherd_pool_remove(client, q->name, &q->result);
+    enum sherd_outcome outcome = http_change_outcome(call, rc, &q->result);
 
-    if (rc < 0) return SHERD_UNCERTAIN;
-    if (q->result.why[0] != '\0') call->why = q->result.why;
-    if (q->result.outcome == SHERD_DENIED)
-        call->why = "only a gateway with an administrator's credential can change pools";
-    if (q->result.outcome != SHERD_OK) return q->result.outcome;
+    if (outcome != SHERD_OK) return outcome;
     if (handler != &http_remove_pool) return describe(call, client);
     call->json = json_pack("{ss}", "removed", q->name);
     return SHERD_OK;
-}
-
-static bool copy_text(struct sherd_bytes text, char *out, size_t size)
-{
-    if (text.size >= size || (text.size != 0 && memchr(text.data, '\0', text.size))) return false;
-    if (text.size != 0) memcpy(out, text.data, text.size);
-    return true;
-}
-
-/* The body is gone when the helper runs, so its strings are copied. */
-static bool read_member(struct http_request *r, const char *name, char room[TEXT_SIZE],
-                        const char **out)
-{
-    const json_t *member = http_json_get(r->json, name);
-    struct sherd_bytes text = {json_string_value(member), json_string_length(member)};
-
-    if (!member) return true;
-    *out = room;
-    return (json_is_string(member) && copy_text(text, room, TEXT_SIZE)) ||
-           http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
-                     "%s must be a string of fewer than %d bytes", name, TEXT_SIZE);
 }
 
 static bool read_spec(struct http_request *r, struct question *q)
@@ -75,8 +50,8 @@ static bool read_spec(struct http_request *r, struct question *q)
 
     if (!http_json_has_only(r->json, "nodes policy", &problem))
         return http_fail_problem(r, &problem);
-    return read_member(r, "nodes", q->nodes, &q->spec.nodes) &&
-           read_member(r, "policy", q->policy, &q->spec.policy);
+    return http_change_read_member(r, "nodes", q->nodes, TEXT_SIZE, &q->spec.nodes) &&
+           http_change_read_member(r, "policy", q->policy, TEXT_SIZE, &q->spec.policy);
 }
 
 static void run(struct http_request *r)
@@ -84,12 +59,13 @@ static void run(struct http_request *r)
     struct question *q = r->state;
 
     q->call.work = r->handler == &http_get_pools ? describe : change;
-    q->call.timeout_ms = r->handler == &http_get_pools ? 0 : CHANGE_MS;
-    if (!copy_text(http_view(&r->key), q->name, sizeof(q->name)))
-        http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
-                  "the name of a pool has 1 to 31 of a-z, 0-9, '.', '_' and '-'");
-    else if (!r->handler->takes_json || read_spec(r, q))
+    if (!http_change_read_name(r, q->name, sizeof(q->name),
+                               "the name of a pool has 1 to 31 of a-z, 0-9, '.', '_' and '-'"))
+        return;
+    if (r->handler == &http_get_pools)
         http_call_start(r, &q->call);
+    else if (!r->handler->takes_json || read_spec(r, q))
+        http_change_start(r, &q->call);
 }
 
 const struct http_handler http_get_pools = {.state_size = sizeof(struct question), .run = run};
