@@ -21,6 +21,11 @@ static const struct sherd_option table[] = {
     {"conf", "FILE", .help = "a configuration file of the cluster"},
     {"seeds", "LIST", .help = "some of its servers: tcp://HOST:PORT,tcp://HOST:PORT,..."},
     {"credential", "FILE", .help = "the gateway's own credential; its clients must then sign in"},
+    {"admin-credential", "FILE", .help = "lets administrators change the cluster over HTTP"},
+    {"local-dir", "DIR", .help = "lets them stop and start the nodes of this local cluster",
+     .has_no_variable = true},
+    {"local-sherd", "FILE", .help = "the program sherd that does so; 'cluster up' gives both",
+     .has_no_variable = true},
     {"ns", "NAME", .help = "for Redis, memcached, /cache and new buckets (default: default)"},
     {"redis", "ADDR", .help = "listen for Redis clients", .repeats = true},
     {"memcached", "ADDR", .help = "listen for memcached clients", .repeats = true},
@@ -129,6 +134,21 @@ static void set_search(struct gateway_options *o)
     settings->shares = (unsigned)shares;
 }
 
+static void set_control(struct gateway_options *o)
+{
+    const struct sherd_argument *dir = sherd_arguments_find(&o->arguments, "local-dir");
+    const struct sherd_argument *program = sherd_arguments_find(&o->arguments, "local-sherd");
+
+    o->gateway.admin_credential = sherd_arguments_value(&o->arguments, "admin-credential");
+    if (!dir && !program) return;
+    if (!dir || !program || *dir->value == '\0' || *program->value != '/')
+        sherd_daemon_fail(
+            SHERD_EXIT_USAGE,
+            "give both --local-dir and --local-sherd, the latter as an absolute path");
+    o->gateway.local_dir = dir->value;
+    o->gateway.local_sherd = program->value;
+}
+
 /* Each thread gets an equal share. */
 static void set_near_cache(struct gateway_options *o)
 {
@@ -233,6 +253,7 @@ void gateway_options_parse(struct gateway_options *o, int argc, char **argv)
     set_cluster(o);
     add_addresses(o);
     set_s3(o);
+    set_control(o);
     set_search(o);
     cluster->ns = sherd_arguments_value(given, "ns");
     o->gateway.ns = cluster->ns ? cluster->ns : "default";

@@ -1,21 +1,15 @@
 /* ns.c - namespaces: keys of their own, with a code and rules of their own. */
-#include <bsd/string.h>
-#include <ctype.h>
 #include <sherd/config.h>
 #include <sherd/origin.h>
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "client/base/ns_json.h"
-#include "client/base/origin_url.h"
 #include "client/cli/commands.h"
 #include "client/cli/confirm.h"
 #include "client/cli/session.h"
+#include "client/report/ns_change.h"
 
 enum { MS = 1000 };
-
-static const char *const switches[] = {"off", "on"};
 
 /* ---- what is there ---- */
 
@@ -159,341 +153,91 @@ static int run_show(struct cli *cli)
 
 /* ---- changed ---- */
 
-/* Which of the words it is. 0, or an exit code. */
-static int pick(const struct cli *cli, const char *option, const char *text,
-                const char *const *words, unsigned count, unsigned *out)
-{
-    char all[64] = "";
+/* The options, as client/report takes them. Those that were read as numbers become text again. */
+struct wishes {
+    struct report_ns_change change;
+    char numbers[REPORT_NS_OPTIONS][sizeof("18446744073709551615")];
+};
 
-    for (*out = 0; *out < count; (*out)++) {
-        if (strcasecmp(words[*out], text) == 0) return 0;
-        if (*out > 0) strlcat(all, *out + 1 == count ? " or " : ", ", sizeof(all));
-        strlcat(all, words[*out], sizeof(all));
-    }
-    return cli_fail(cli, CLI_USAGE, "--%s must be %s, not '%.60s'", option, all, text);
+static void give_number(struct wishes *w, enum report_ns_option option, uint64_t number)
+{
+    snprintf(w->numbers[option], sizeof(w->numbers[option]), "%llu", (unsigned long long)number);
+    w->change.given[option] = w->numbers[option];
 }
 
-/* --tier and --min-shards. 0, or an exit code. */
-static int choose_protection(const struct cli *cli, struct sherd_ns *ns)
+static void read_wishes(const struct cli *cli, struct wishes *w)
 {
-    uint64_t min_shards = cli->options.min_shards;
-    unsigned tier = 0;
-
-    if (cli->options.given & CLI_TAKES(MIN_SHARDS)) {
-        if (min_shards != 0 && (min_shards < ns->k || min_shards > ns->k + ns->m))
-            return cli_fail(
-                cli, CLI_USAGE,
-                "--min-shards must be %u to %u for the code %u+%u, or 0 for the default", ns->k,
-                ns->k + ns->m, ns->k, ns->m);
-        ns->min_shards = (uint8_t)min_shards;
-    }
-    if (!(cli->options.given & CLI_TAKES(TIER))) return 0;
-
-    int code = pick(cli, "tier", cli->options.tier, sherd_ns_words.tiers, 2, &tier);
-    ns->tier = (enum sherd_ns_tier)(SHERD_NS_DISK + tier);
-    return code;
-}
-
-/* 0, or an exit code. */
-static int choose_order(const struct cli *cli, struct sherd_ns *ns)
-{
-    unsigned is_on = 0;
-
-    if (!(cli->options.given & CLI_TAKES(ORDERED))) return 0;
-
-    int code = pick(cli, "ordered", cli->options.ordered, switches, 2, &is_on);
-
-    ns->order = is_on ? SHERD_NS_BY_BYTES : SHERD_NS_UNORDERED;
-    return code;
-}
-
-/* 0, or an exit code. */
-static int choose_search(const struct cli *cli, struct sherd_ns *ns)
-{
-    unsigned is_on = ns->search;
-    int code =
-        cli->options.search ? pick(cli, "search", cli->options.search, switches, 2, &is_on) : 0;
-
-    ns->search = is_on != 0;
-    return code;
-}
-
-static bool is_on_disk(const struct sherd_ns *ns)
-{
-    return ns->tier == SHERD_NS_DEFAULT_TIER ? ns->kind == SHERD_NS_STORE
-                                             : ns->tier == SHERD_NS_DISK;
-}
-
-/* 0, or an exit code. */
-static int choose_hot(const struct cli *cli, struct sherd_ns *ns)
-{
-    const char *text = cli->options.hot;
-    char *end = NULL;
-
-    if (!text) return 0;
-
-    unsigned long percent = strtoul(text, &end, 10);
-
-    if (!isdigit((unsigned char)text[0]) || percent > 100 || end[strspn(end, "% \r\n")] != '\0')
-        return cli_fail(cli, CLI_USAGE, "--hot must be from 0%% to 100%%, not '%.60s'", text);
-    if (percent != 0 && !is_on_disk(ns))
-        return cli_fail(cli, CLI_USAGE, "--hot is for a namespace with --tier disk");
-    ns->hot_percent = (uint8_t)percent;
-    return 0;
-}
-
-/* 0, or an exit code. */
-static int choose_pool(const struct cli *cli, struct sherd_ns *ns)
-{
-    const char *name = cli->options.pool;
-
-    if (!name) return 0;
-    if (name[0] != '\0' && strlcpy(ns->pool, name, sizeof(ns->pool)) < sizeof(ns->pool)) return 0;
-    return cli_fail(cli, CLI_USAGE, "--pool must be the name of a pool, not '%.60s'", name);
-}
-
-/* Drops trailing blanks, and puts the scheme in lower case. "none" becomes empty. */
-static void tidy_url(char *url, size_t size)
-{
-    while (size > 0 && strchr(" \t\r\n", url[size - 1]))
-        url[--size] = '\0';
-    for (char *at = url; *at != '\0' && *at != ':'; at++)
-        if (*at >= 'A' && *at <= 'Z') *at += 'a' - 'A';
-    if (strcmp(url, "none") == 0) url[0] = '\0';
-}
-
-/* The URL is not repeated in a report, as it may contain a password. 0, or an exit code. */
-static int take_url(const struct cli *cli, char url[SHERD_NS_ORIGIN_SIZE])
-{
-    size_t size = strlcpy(url, cli->options.origin, SHERD_NS_ORIGIN_SIZE);
-
-    if (size >= SHERD_NS_ORIGIN_SIZE)
-        return cli_fail(cli, CLI_USAGE, "--origin has %d bytes at most", SHERD_NS_ORIGIN_SIZE - 1);
-    tidy_url(url, size);
-
-    struct sherd_origin_url parsed;
-    const char *fault = url[0] != '\0' ? sherd_origin_url_parse(url, &parsed) : NULL;
-
-    return fault ? cli_fail(cli, CLI_USAGE, "--origin is refused: %s", fault) : 0;
-}
-
-/* --origin and --write. A namespace that loses its origin writes to none. 0, or an exit code. */
-static int choose_origin(const struct cli *cli, struct sherd_ns *ns)
-{
-    int code = cli->options.origin ? take_url(cli, ns->origin) : 0;
-    unsigned mode = ns->origin[0] != '\0' ? ns->write : SHERD_NS_WRITE_NONE;
-
-    if (code == 0 && cli->options.write)
-        code = pick(cli, "write", cli->options.write, sherd_ns_words.write_modes,
-                    LEN(sherd_ns_words.write_modes), &mode);
-    if (code != 0) return code;
-    if (mode != SHERD_NS_WRITE_NONE && ns->origin[0] == '\0')
-        return cli_fail(cli, CLI_USAGE, "--write %s needs an --origin",
-                        sherd_ns_words.write_modes[mode]);
-    if (cli->options.write && mode == SHERD_NS_WRITE_BEHIND && !is_on_disk(ns))
-        return cli_fail(cli, CLI_USAGE, "--write behind needs a namespace with --tier disk");
-    ns->write = (enum sherd_ns_write)mode;
-    return 0;
-}
-
-/* A Raft namespace has no shards, so most options mean nothing to it. 0, or an exit code. */
-static int check_raft(const struct cli *cli)
-{
-    static const struct {
-        enum cli_option option;
-        const char *name;
-    } refused[] = {
-        {CLI_CODE,        "code"       },
-        {CLI_KIND,        "kind"       },
-        {CLI_EVICT,       "evict"      },
-        {CLI_COMPRESS,    "compress"   },
-        {CLI_SHED_PARITY, "shed-parity"},
-        {CLI_TIER,        "tier"       },
-        {CLI_MIN_SHARDS,  "min-shards" },
-        {CLI_QUOTA,       "quota"      },
-        {CLI_ORDERED,     "ordered"    },
-        {CLI_ORIGIN,      "origin"     },
-        {CLI_WRITE,       "write"      },
-        {CLI_POOL,        "pool"       },
-        {CLI_HOT,         "hot"        },
-        {CLI_SEARCH,      "search"     },
+    const struct cli_options *o = &cli->options;
+    const struct {
+        enum cli_option from;
+        enum report_ns_option to;
+        const char *text;
+    } texts[] = {
+  /* clang-format off */
+        {CLI_ENGINE, REPORT_NS_ENGINE, o->engine},
+        {CLI_CODE, REPORT_NS_CODE, o->code},
+        {CLI_KIND, REPORT_NS_KIND, o->kind},
+        {CLI_EVICT, REPORT_NS_EVICT, o->evict},
+        {CLI_TIER, REPORT_NS_TIER, o->tier},
+        {CLI_COMPRESS, REPORT_NS_COMPRESS, o->compress},
+        {CLI_SHED_PARITY, REPORT_NS_SHED_PARITY, o->shed_parity},
+        {CLI_ORDERED, REPORT_NS_ORDERED, o->ordered},
+        {CLI_ORIGIN, REPORT_NS_ORIGIN, o->origin},
+        {CLI_WRITE, REPORT_NS_WRITE, o->write},
+        {CLI_POOL, REPORT_NS_POOL, o->pool},
+        {CLI_HOT, REPORT_NS_HOT, o->hot},
+        {CLI_SEARCH, REPORT_NS_SEARCH, o->search},
+  /* clang-format on */
     };
-    cli_option_set given = cli->options.given;
 
-    for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
-        if (given >> refused[i].option & 1)
-            return cli_fail(cli, CLI_USAGE,
-                            "--%s does not go with the engine raft, which takes only --max-value "
-                            "and --default-ttl",
-                            refused[i].name);
-    if ((given & CLI_TAKES(MAX_VALUE)) && cli->options.max_value_bytes > SHERD_RAFT_VALUE_MAX)
-        return cli_fail(cli, CLI_USAGE, "--max-value is 256 KiB at most with the engine raft");
-    return 0;
+    *w = (struct wishes){.change.action = cli->command == &cli_ns_create ? REPORT_NS_CREATE
+                                          : cli->command == &cli_ns_set  ? REPORT_NS_SET
+                                                                         : REPORT_NS_DROP};
+    for (size_t i = 0; i < LEN(texts); i++)
+        if (o->given >> texts[i].from & 1) w->change.given[texts[i].to] = texts[i].text;
+    if (o->given & CLI_TAKES(MIN_SHARDS)) give_number(w, REPORT_NS_MIN_SHARDS, o->min_shards);
+    if (o->given & CLI_TAKES(QUOTA)) give_number(w, REPORT_NS_QUOTA, o->quota_bytes);
+    if (o->given & CLI_TAKES(MAX_VALUE)) give_number(w, REPORT_NS_MAX_VALUE, o->max_value_bytes);
+    if (o->given & CLI_TAKES(DEFAULT_TTL)) give_number(w, REPORT_NS_DEFAULT_TTL, o->default_ttl_s);
 }
 
-/* 0, or an exit code. */
-static int choose_engine(const struct cli *cli, struct sherd_ns *ns)
+static int fail(const struct cli *cli, const struct report_ns_change *change,
+                const struct sherd_ns *ns, enum sherd_outcome outcome)
 {
-    unsigned engine = ns->engine;
-    int code = 0;
-
-    if (cli->options.given & CLI_TAKES(ENGINE))
-        code = pick(cli, "engine", cli->options.engine, sherd_ns_words.engines, 2, &engine);
-    if (code != 0) return code;
-    ns->engine = (enum sherd_ns_engine)engine;
-    return ns->engine == SHERD_NS_RAFT ? check_raft(cli) : 0;
-}
-
-/* Takes over what the command line says. 0, or an exit code. */
-static int choose(const struct cli *cli, struct sherd_ns *ns)
-{
-    cli_option_set given = cli->options.given;
-    unsigned k = 0, m = 0, kind = ns->kind, evict = ns->evict, compress = ns->compress;
-    unsigned shed = ns->shed_parity;
-    int code = choose_engine(cli, ns);
-
-    if (code != 0) return code;
-    if (given & CLI_TAKES(CODE)) {
-        if (sherd_parse_code(cli->options.code, &k, &m) != 0)
-            return cli_fail(cli, CLI_USAGE, "--code must be such as 4+2, not '%.60s'",
-                            cli->options.code);
-        ns->k = (uint8_t)k;
-        ns->m = (uint8_t)m;
-    }
-    if (given & CLI_TAKES(KIND))
-        code = pick(cli, "kind", cli->options.kind, sherd_ns_words.kinds, 2, &kind);
-    if (code == 0 && (given & CLI_TAKES(EVICT)))
-        code = pick(cli, "evict", cli->options.evict, sherd_ns_words.policies,
-                    LEN(sherd_ns_words.policies), &evict);
-    if (code == 0 && (given & CLI_TAKES(COMPRESS)))
-        code =
-            pick(cli, "compress", cli->options.compress, sherd_ns_words.compressions, 2, &compress);
-    if (code == 0 && (given & CLI_TAKES(EVICT)) && kind != SHERD_NS_CACHE)
-        code = cli_fail(cli, CLI_USAGE, "--evict goes with --kind cache");
-    if (code == 0 && (given & CLI_TAKES(SHED_PARITY)))
-        code = pick(cli, "shed-parity", cli->options.shed_parity, switches, 2, &shed);
-    if (code == 0 && shed != 0 && kind != SHERD_NS_CACHE)
-        code = cli_fail(cli, CLI_USAGE, "--shed-parity on is for caches");
-    if (code == 0) code = choose_protection(cli, ns);
-    if (code == 0) code = choose_order(cli, ns);
-    if (code != 0) return code;
-    ns->kind = (enum sherd_ns_kind)kind;
-    ns->evict = (enum sherd_ns_evict)evict;
-    ns->compress = compress != 0;
-    ns->shed_parity = shed != 0;
-    if (given & CLI_TAKES(MAX_VALUE)) ns->value_max = (uint32_t)cli->options.max_value_bytes;
-    if (given & CLI_TAKES(DEFAULT_TTL)) ns->ttl_ms = cli->options.default_ttl_s * MS;
-    if (given & CLI_TAKES(QUOTA)) ns->quota_bytes = cli->options.quota_bytes;
-    code = choose_hot(cli, ns);
-    if (code == 0) code = choose_search(cli, ns);
-    if (code == 0) code = choose_pool(cli, ns);
-    return code != 0 ? code : choose_origin(cli, ns);
-}
-
-static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_outcome outcome)
-{
-    const char *why = sherd_outcome_text(outcome);
-    bool is_new = cli->command == &cli_ns_create;
+    const char *why = report_ns_refusal(change, ns, outcome);
     char text[CLI_LINE_SIZE];
 
-    switch (outcome) {
-    case SHERD_NO_NAMESPACE: return not_there(cli, ns->name);
-    case SHERD_CONFLICT:
-        why = is_new
-                  ? "there is a namespace of this name"
-                  : "some writes may not have reached the origin; first set only --write through, "
-                    "and wait until 'sherd ns show' counts none";
-        break;
-    case SHERD_NOT_FOUND: why = "there is no such pool; 'sherd pool list' shows them"; break;
-    case SHERD_NO_QUORUM:
-        why = cli->options.pool
-                  ? "too few nodes of the pool are up for its code, which needs k + m; or "
-                    "this cluster's keeper does not answer; nothing changed"
-              : is_new
-                  ? "too few nodes are up for its code, which needs k + m, or for 'default'; or "
-                    "this cluster's keeper does not answer; nothing changed"
-                  : "too few nodes are up and can write, or this cluster's keeper does not answer; "
-                    "nothing changed";
-        break;
-    case SHERD_UNSUPPORTED:
-        why = "the engine raft needs a cluster on etcd; see 'sherd keeper migrate --help'";
-        break;
-    case SHERD_ORIGIN_FAILED:
-        why = strncasecmp(ns->origin, "file:", strlen("file:")) == 0
-                  ? "the folder must exist within the servers' origin_dirs ('cluster up "
-                    "--origin-dirs'), apart from their own files; see the keeper's log"
-                  : "the servers' origin_credentials cannot be used, or lack an entry that S3 "
-                    "needs ('cluster up --origin-credentials'); see the keeper's log";
-        break;
-    case SHERD_FULL: why = "there are 128 namespaces, and there is no place for more"; break;
-    case SHERD_BAD_ARGUMENT:
-        why = is_new
-                  ? "a name has 1 to 31 of a-z, 0-9, '.', '_' and '-', a code 32 shards at most, "
-                    "and --tier disk and --write behind need servers that all have a disk store"
-              : cli->command == &cli_ns_set ? "these rules do not go together; nothing changed"
-                                            : "'default' cannot be dropped";
-        break;
-    case SHERD_DENIED:
-    case SHERD_INCOMPATIBLE:
+    if (outcome == SHERD_NO_NAMESPACE) return not_there(cli, ns->name);
+    if (outcome == SHERD_DENIED || outcome == SHERD_INCOMPATIBLE)
         return cli_fail_outcome(cli, (struct sherd_bytes){ns->name, strlen(ns->name)}, outcome);
-    case SHERD_UNCERTAIN: why = "it may still take effect; 'sherd ns list' shows it"; break;
-    default: break;
-    }
-    snprintf(text, sizeof(text), "%.60s: %s", ns->name, why);
+    snprintf(text, sizeof(text), "%.60s: %s", ns->name, why ? why : sherd_outcome_text(outcome));
     return cli_report(cli, outcome, NULL, text);
 }
 
-static unsigned rules_of(cli_option_set given)
-{
-    return (given & CLI_TAKES(COMPRESS) ? SHERD_NS_COMPRESS : 0u) |
-           (given & CLI_TAKES(SHED_PARITY) ? SHERD_NS_SHED_PARITY : 0u) |
-           (given & CLI_TAKES(MAX_VALUE) ? SHERD_NS_VALUE_MAX : 0u) |
-           (given & CLI_TAKES(DEFAULT_TTL) ? SHERD_NS_TTL : 0u) |
-           (given & CLI_TAKES(MIN_SHARDS) ? SHERD_NS_MIN_SHARDS : 0u) |
-           (given & CLI_TAKES(QUOTA) ? SHERD_NS_QUOTA : 0u) |
-           (given & CLI_TAKES(ORDERED) ? SHERD_NS_ORDER : 0u) |
-           (given & CLI_TAKES(POOL) ? SHERD_NS_POOL : 0u) |
-           (given & CLI_TAKES(SEARCH) ? SHERD_NS_SEARCH : 0u) |
-           (given & CLI_TAKES(HOT) ? SHERD_NS_HOT : 0u) |
-           (given & CLI_TAKES(ORIGIN) ? SHERD_NS_ORIGIN | SHERD_NS_WRITE : 0u) |
-           (given & CLI_TAKES(WRITE) ? SHERD_NS_WRITE : 0u);
-}
-
-static int change(const struct cli *cli, struct cli_session *s, const struct sherd_ns *ns)
+/* Applies the command line to *ns, and asks the cluster for that. 0, or an exit code. */
+static int change(const struct cli *cli, struct cli_session *s, struct sherd_ns *ns)
 {
     enum sherd_outcome outcome = SHERD_OK;
-    int rc;
+    struct wishes w;
 
-    if (cli->command == &cli_ns_create)
-        rc = sherd_ns_create(s->client, ns, &outcome);
-    else if (cli->command == &cli_ns_set)
-        rc = sherd_ns_set(s->client, ns, rules_of(cli->options.given), &outcome);
-    else
-        rc = sherd_ns_drop(s->client, ns->name, &outcome);
+    read_wishes(cli, &w);
+    if (w.change.action != REPORT_NS_DROP && !report_ns_choose(&w.change, ns))
+        return cli_fail(cli, CLI_USAGE, "%s", w.change.why);
+
+    int rc = report_ns_submit(s->client, &w.change, ns, &outcome);
     if (rc != 0) return cli_fail_errno(cli, rc);
-    return outcome == SHERD_OK ? 0 : fail(cli, ns, outcome);
+    return outcome == SHERD_OK ? 0 : fail(cli, &w.change, ns, outcome);
 }
 
-/* A new one has the code of replication_factor, or else that of `default`. */
 static int begin(const struct cli *cli, struct cli_session *s, struct sherd_ns *ns)
 {
     struct sherd_ns all[SHERD_NS_MAX];
     size_t count = 0;
-    uint64_t copies = 0;
-    enum sherd_outcome outcome = SHERD_OK;
-    int code;
+    int code = read_all(cli, s, all, &count);
 
-    if (strlcpy(ns->name, cli->words[0], sizeof(ns->name)) >= sizeof(ns->name))
-        return fail(cli, ns, SHERD_BAD_ARGUMENT);
-    code = read_all(cli, s, all, &count);
-    if (code != 0) return code;
-    *ns = (struct sherd_ns){.k = all[0].k, .m = all[0].m};
-    if (sherd_config_get(s->client, SHERD_CONFIG_CLUSTER, "replication_factor", &copies,
-                         &outcome) == 0 &&
-        outcome == SHERD_OK && copies != 0)
-        *ns = (struct sherd_ns){.k = 1, .m = (uint8_t)(copies - 1)};
-    strlcpy(ns->name, cli->words[0], sizeof(ns->name));
-    return 0;
+    if (code != 0 || report_ns_begin(s->client, &all[0], cli->words[0], ns)) return code;
+    return fail(cli, &(struct report_ns_change){.action = REPORT_NS_CREATE}, ns,
+                SHERD_BAD_ARGUMENT);
 }
 
 static int run_create(struct cli *cli)
@@ -504,7 +248,6 @@ static int run_create(struct cli *cli)
 
     if (code != 0) return code;
     code = begin(cli, &session, &ns);
-    if (code == 0) code = choose(cli, &ns);
     if (code == 0) code = change(cli, &session, &ns);
     if (code == 0) code = find(cli, &session, &ns); /* with what the defaults stand for */
     if (code == 0) code = show(cli, &session, &ns);
@@ -523,7 +266,6 @@ static int run_set(struct cli *cli)
     code = cli_session_open(cli, CLI_TIMEOUT_MS, &session);
     if (code != 0) return code;
     code = find(cli, &session, &ns);
-    if (code == 0) code = choose(cli, &ns);
     if (code == 0) code = change(cli, &session, &ns);
     if (code == 0) code = find(cli, &session, &ns); /* with what others have changed meanwhile */
     if (code == 0) code = show(cli, &session, &ns);

@@ -1,5 +1,7 @@
 #include "client/cli/local/gateway.h"
 
+#include <errno.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "client/cli/local/keys.h"
@@ -7,7 +9,7 @@
 #include "client/cli/local/local.h"
 #include "client/cli/local/s3_settings.h"
 
-enum { DRAIN_MS = 15000, KILL_MS = 5000, ADDRESS_SIZE = 32 };
+enum { DRAIN_MS = 15000, KILL_MS = 5000, ADDRESS_SIZE = 32, WORDS_MAX = 32 };
 
 enum protocol { REDIS, MEMCACHED, HTTP }; /* in the order of their ports */
 
@@ -34,39 +36,67 @@ static int find_addresses(const struct cli *cli, const struct cli_place *place,
     return 0;
 }
 
-static int spawn(const struct cli *cli, const struct cli_place *place, struct addresses *at)
-{
-    struct cli_place copy = *place; /* the words of a command line are not const */
-    char name[] = "sherd-gateway", dir[] = "--dir", conf[] = "--conf";
-    char redis[] = "--redis", memcached[] = "--memcached", http[] = "--http";
-    char s3[] = "--s3", metrics[] = "--metrics-port", port[ADDRESS_SIZE];
-    char search[] = "--search-dir", search_dir[CLI_PATH_SIZE];
-    unsigned metrics_port = cli_layout_metrics_port(place, CLI_GATEWAY_PROCESS);
-    char *argv[] = {name,
-                    dir,
-                    copy.dir,
-                    search,
-                    search_dir,
-                    s3,
-                    at->s3,
-                    redis,
-                    at->of[REDIS],
-                    memcached,
-                    at->of[MEMCACHED],
-                    http,
-                    at->of[HTTP],
-                    metrics_port != 0 ? metrics : NULL,
-                    port,
-                    NULL};
+/* The words of a command line are not const, so they are copies. */
+struct words {
+    char *argv[WORDS_MAX + 1];
+    char texts[WORDS_MAX][CLI_PATH_SIZE];
+    size_t count;
+};
 
-    cli_place_file(place->dir, CLI_GATEWAY_PROCESS, "search", search_dir);
-    snprintf(port, sizeof(port), "%u", metrics_port);
-    if (cli_keys_exist(place->dir)) { /* with its own credential, and not the administrator's */
-        cli_place_file(place->dir, CLI_GATEWAY_PROCESS, "conf", copy.conf);
-        argv[1] = conf;
-        argv[2] = copy.conf;
+static void add_word(struct words *w, const char *text)
+{
+    snprintf(w->texts[w->count], CLI_PATH_SIZE, "%s", text);
+    w->argv[w->count] = w->texts[w->count];
+    w->count++;
+}
+
+static void add_option(struct words *w, const char *name, const char *value)
+{
+    add_word(w, name);
+    add_word(w, value);
+}
+
+/* With keys, it serves with its own credential, and has the administrator's only for the changes
+ * that an administrator asks for. */
+static void add_cluster(struct words *w, const char *dir)
+{
+    char path[CLI_PATH_SIZE] = "";
+
+    if (readlink("/proc/self/exe", path, sizeof(path) - 1) > 0) {
+        add_option(w, "--local-sherd", path);
+        add_option(w, "--local-dir", dir);
     }
-    return cli_local_spawn_gateway(cli, place->dir, argv);
+    if (!cli_keys_exist(dir)) {
+        add_option(w, "--dir", dir);
+        return;
+    }
+    cli_place_file(dir, CLI_GATEWAY_PROCESS, "conf", path);
+    add_option(w, "--conf", path);
+    snprintf(path, sizeof(path), "%.1000s/admin.key", dir);
+    if (access(path, R_OK) == 0) add_option(w, "--admin-credential", path);
+}
+
+static int spawn(const struct cli *cli, const struct cli_place *place, const struct addresses *at)
+{
+    unsigned metrics_port = cli_layout_metrics_port(place, CLI_GATEWAY_PROCESS);
+    struct words *w = calloc(1, sizeof(*w));
+    char port[ADDRESS_SIZE], search_dir[CLI_PATH_SIZE];
+
+    if (w == NULL) return cli_fail_errno(cli, -ENOMEM);
+    add_word(w, "sherd-gateway");
+    add_cluster(w, place->dir);
+    cli_place_file(place->dir, CLI_GATEWAY_PROCESS, "search", search_dir);
+    add_option(w, "--search-dir", search_dir);
+    add_option(w, "--s3", at->s3);
+    add_option(w, "--redis", at->of[REDIS]);
+    add_option(w, "--memcached", at->of[MEMCACHED]);
+    add_option(w, "--http", at->of[HTTP]);
+    snprintf(port, sizeof(port), "%u", metrics_port);
+    if (metrics_port != 0) add_option(w, "--metrics-port", port);
+
+    int code = cli_local_spawn_gateway(cli, place->dir, w->argv);
+    free(w);
+    return code;
 }
 
 /* When it is ready, the gateway prints the protocol and the address of each listener. */
@@ -137,11 +167,12 @@ void cli_gateway_print_usage(const json_t *gateway)
 {
     if (gateway == NULL) return;
     printf("the gateway is ready:\n"
+           "  dashboard  http://%s/\n"
            "  Redis      redis-cli -p %u\n"
            "  memcached  %s\n"
            "  HTTP       curl http://%s/v1/namespaces/default/keys/KEY\n",
-           cli_probe_port(text_of(gateway, "redis")), text_of(gateway, "memcached"),
-           text_of(gateway, "http"));
+           text_of(gateway, "http"), cli_probe_port(text_of(gateway, "redis")),
+           text_of(gateway, "memcached"), text_of(gateway, "http"));
 }
 
 void cli_gateway_print_line(const json_t *gateway)

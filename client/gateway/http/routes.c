@@ -5,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "client/gateway/http/admin/change.h"
+
 #define NAMESPACE "/v1/namespaces/{ns}"
 
 /* Where a request needs its route's role. */
@@ -14,6 +16,7 @@ enum scope {
     SCOPE_ROLE,   /* anywhere */
     SCOPE_KEYS,   /* in its namespace; the handler checks each key once it knows them */
     SCOPE_KEY,    /* for the key in its path */
+    SCOPE_CHANGE, /* it changes the cluster; see admin/change.h */
 };
 
 static void report_health(struct http_request *r) { http_reply_empty(r, MHD_HTTP_NO_CONTENT); }
@@ -90,11 +93,39 @@ static const struct route {
     {"GET",    "/pools/{key}",          "",                    &http_get_pools,
      SCOPE_ROLE, SHERD_ROLE_ADMIN, "get_pool"},
     {"PUT",    "/pools/{key}",          "",                    &http_create_pool,
-     SCOPE_ROLE, SHERD_ROLE_ADMIN, "create_pool"},
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "create_pool"},
     {"PATCH",  "/pools/{key}",          "",                    &http_set_pool,
-     SCOPE_ROLE, SHERD_ROLE_ADMIN, "set_pool"},
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "set_pool"},
     {"DELETE", "/pools/{key}",          "",                    &http_remove_pool,
-     SCOPE_ROLE, SHERD_ROLE_ADMIN, "remove_pool"},
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "remove_pool"},
+    {"GET",    "/v1/session",           "",                    &http_get_session,
+     SCOPE_ROLE, SHERD_ROLE_READER, "get_session"},
+    {"PUT",    "/v1/namespaces/{id}",   "",                    &http_create_namespace,
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "create_namespace"},
+    {"PATCH",  "/v1/namespaces/{id}",   "",                    &http_set_namespace,
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "set_namespace"},
+    {"DELETE", "/v1/namespaces/{id}",   "",                    &http_drop_namespace,
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "drop_namespace"},
+    {"GET",    "/v1/settings",          "",                    &http_get_settings,
+     SCOPE_ROLE, SHERD_ROLE_ADMIN, "get_settings"},
+    {"PUT",    "/v1/settings/{id}",     "node",                &http_set_setting,
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "set_setting"},
+    {"DELETE", "/v1/settings/{id}",     "node",                &http_unset_setting,
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "unset_setting"},
+    {"POST",   "/v1/nodes/{id}/drain",  "",                    &http_drain_node,
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "drain_node"},
+    {"POST",   "/v1/nodes/{id}/activate", "",                    &http_activate_node,
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "activate_node"},
+    {"POST",   "/v1/nodes/{id}/stop",   "",                    &http_stop_node,
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "stop_node"},
+    {"POST",   "/v1/nodes/{id}/kill",   "",                    &http_kill_node,
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "kill_node"},
+    {"POST",   "/v1/nodes/{id}/start",  "",                    &http_start_node,
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "start_node"},
+    {"POST",   "/v1/rebalance/pause",   "",                    &http_pause_rebalance,
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "pause_rebalance"},
+    {"POST",   "/v1/rebalance/resume",  "",                    &http_resume_rebalance,
+     SCOPE_CHANGE, SHERD_ROLE_ADMIN, "resume_rebalance"},
     {"GET",    "/health",               "",                    &http_get_health,
      SCOPE_PUBLIC, SHERD_ROLE_NONE, "get_health"},
     {"GET",    "/openapi.json",         "",                    &http_get_openapi,
@@ -222,6 +253,7 @@ static bool check_access(struct http_request *r, const struct route *route)
     case SCOPE_ROLE: return http_check_role(r, route->role);
     case SCOPE_KEYS: return http_check_namespace(r, route->role);
     case SCOPE_KEY: return http_check_key(r, route->role, http_view(&r->key));
+    case SCOPE_CHANGE: return http_change_is_allowed(r);
     default: return http_fail_outcome(r, SHERD_DENIED);
     }
 }
