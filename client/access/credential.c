@@ -115,16 +115,24 @@ static int read_line(struct reader *r, char *line)
     return 0;
 }
 
-static int read_lines(struct reader *r, char *text)
+static int read_lines(struct reader *r, char *text, size_t size)
 {
     static const char byte_order_mark[] = "\xef\xbb\xbf";
     int rc = 0;
 
+    if (strlen(text) != size) return fail(r, -EINVAL, "it is not UTF-8 text");
     if (strncmp(text, byte_order_mark, strlen(byte_order_mark)) == 0)
         text += strlen(byte_order_mark);
     for (r->line = 1; text && rc == 0; r->line++)
         rc = read_line(r, strsep(&text, "\n"));
-    if (rc == 0 && r->values[PASSWORD] && !r->values[CLUSTER_KEY])
+    return rc;
+}
+
+static int check_keys_are_there(const struct reader *r)
+{
+    int rc = 0;
+
+    if (r->values[PASSWORD] && !r->values[CLUSTER_KEY])
         return fail(
             r, -EINVAL,
             "it holds only a password, so its user can sign in at gateways but cannot connect "
@@ -166,11 +174,11 @@ static int take_pair(const struct reader *r, enum field public_field, uint8_t *p
                 fields[public_field].name);
 }
 
-static int take_user(const struct reader *r, struct sherd_credential *out)
+static int take_user(const struct reader *r, char user[SHERD_USER_NAME_SIZE])
 {
     const char *name = r->values[USER] ? r->values[USER] : "";
     bool is_valid =
-        *name != '\0' && strlcpy(out->user, name, sizeof(out->user)) < sizeof(out->user);
+        *name != '\0' && strlcpy(user, name, SHERD_USER_NAME_SIZE) < SHERD_USER_NAME_SIZE;
 
     for (; *name != '\0'; name++)
         is_valid = is_valid && *name > ' ' && *name <= '~';
@@ -206,8 +214,9 @@ int sherd_credential_parse(char *text, size_t size, const char *path, struct she
 
     r.error = error;
     *out = (struct sherd_credential){0};
-    rc = strlen(text) == size ? read_lines(&r, text) : fail(&r, -EINVAL, "it is not UTF-8 text");
-    if (rc == 0) rc = take_user(&r, out);
+    rc = read_lines(&r, text, size);
+    if (rc == 0) rc = check_keys_are_there(&r);
+    if (rc == 0) rc = take_user(&r, out->user);
     if (rc == 0) rc = take_pair(&r, PUBLIC_KEY, keys->public_key, SECRET_KEY, keys->secret_key);
     if (rc == 0)
         rc = take_pair(&r, CLUSTER_KEY, keys->cluster_key, CLUSTER_SECRET, out->cluster_secret);
@@ -247,24 +256,55 @@ static int read_text(const struct reader *r, int fd, char *text, size_t *size)
     return 0;
 }
 
+/* *text is the caller's, for freezero(), also after a failure. */
+static int read_file(const struct reader *r, char **text, size_t *size)
+{
+    int fd = open(r->path, O_RDONLY | O_CLOEXEC), rc;
+
+    if (fd < 0) return fail_with_errno(r);
+    *text = malloc(FILE_BYTES_MAX + 1);
+    rc = *text ? read_text(r, fd, *text, size) : fail(r, -ENOMEM, "out of memory");
+    close(fd);
+    return rc;
+}
+
 int sherd_credential_load(const char *path, struct sherd_credential *out, char *error,
                           size_t error_size)
 {
     const struct reader r = {.path = path, .error = error, .error_size = error_size};
-    int fd = open(path, O_RDONLY | O_CLOEXEC), rc;
     size_t size = 0;
-    char *text;
+    char *text = NULL;
+    int rc = read_file(&r, &text, &size);
 
     *out = (struct sherd_credential){0};
-    if (fd < 0) return fail_with_errno(&r);
-    text = malloc(FILE_BYTES_MAX + 1);
-    if (!text) {
-        close(fd);
-        return fail(&r, -ENOMEM, "out of memory");
-    }
-    rc = read_text(&r, fd, text, &size);
-    close(fd);
-    if (rc == 0) rc = sherd_credential_parse(text, size, path, out, error, error_size);
+    if (rc == 0 && text) rc = sherd_credential_parse(text, size, path, out, error, error_size);
+    freezero(text, size);
+    return rc;
+}
+
+static int take_password(const struct reader *r, struct sherd_login *out)
+{
+    if (!r->values[PASSWORD] || r->values[PASSWORD][0] == '\0')
+        return fail(r, -EINVAL, "it has no password, which a gateway asks for");
+    if (strlcpy(out->password, r->values[PASSWORD], sizeof(out->password)) < sizeof(out->password))
+        return 0;
+    return fail(r, -EINVAL, "its password is too long");
+}
+
+int sherd_credential_load_login(const char *path, struct sherd_login *out, char *error,
+                                size_t error_size)
+{
+    struct reader r = {.path = path, .error_size = error_size, .section = ""};
+    size_t size = 0;
+    char *text = NULL;
+
+    r.error = error;
+
+    int rc = read_file(&r, &text, &size);
+
+    if (rc == 0 && text) rc = read_lines(&r, text, size);
+    if (rc == 0) rc = take_user(&r, out->user);
+    if (rc == 0) rc = take_password(&r, out);
     freezero(text, size);
     return rc;
 }

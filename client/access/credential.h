@@ -7,7 +7,7 @@
  *       user = "alice"
  *       cluster-key = "..."      the public key that all servers of the cluster present, in Z85
  *       seeds = "tcp://...,..."  optional, so that this file alone reaches the cluster
- *       password = "..."         optional, for gateways; not read here
+ *       password = "..."         optional, for gateways
  *       cluster-secret = "..."   nodes only: the secret key of cluster-key, in Z85
  *       users = "..."            nodes only: the roster that a node starts with, in base64
  *   curve
@@ -42,6 +42,15 @@ int sherd_credential_load(const char *path, struct sherd_credential *out, char *
  * `path` is only named in errors. */
 int sherd_credential_parse(char *text, size_t size, const char *path, struct sherd_credential *out,
                            char *error, size_t error_size);
+
+/* What a user signs in with at a gateway. */
+struct sherd_login {
+    char user[SHERD_USER_NAME_SIZE], password[256];
+};
+
+/* As sherd_credential_load(), but the file needs a password and no keys. The caller wipes *out. */
+int sherd_credential_load_login(const char *path, struct sherd_login *out, char *error,
+                                size_t error_size);
 
 /* Wipes the secrets. A zeroed one is allowed. */
 void sherd_credential_fini(struct sherd_credential *credential);

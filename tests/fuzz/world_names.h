@@ -6,6 +6,7 @@
 #define SHERD_TESTS_FUZZ_WORLD_NAMES_H
 
 #include <dirent.h>
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <fts.h>
 #include <ftw.h>
@@ -76,6 +77,7 @@ int world_getaddrinfo(const char *name, const struct addrinfo *hints, struct add
 #define setsockopt(...)                     world_setsockopt(__VA_ARGS__)
 #define bind(fd, address, size)             world_bind(fd, address, size)
 #define getaddrinfo(name, port, hints, out) world_getaddrinfo(name, hints, out)
+#define dlopen(name, flags)                 NULL /* so libcurl reaches no network */
 #define listen(fd, backlog)                 world_listen(fd, backlog)
 #endif
 

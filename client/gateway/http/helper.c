@@ -10,7 +10,7 @@ static void *run(void *argument)
     struct sherd_client *client = NULL;
     char error[ERROR_SIZE];
 
-    if (sherd_open(&h->options, &client, error, sizeof(error)) == 0)
+    if (h->needs_no_client || sherd_open(&h->options, &client, error, sizeof(error)) == 0)
         h->work(h, client);
     else
         log_warn("cannot open a client for an HTTP request: %s", error);

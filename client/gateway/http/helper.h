@@ -10,6 +10,7 @@
 
 struct http_helper {
     struct sherd_options options;
+    bool needs_no_client; /* `work` then gets NULL */
     /* Runs in the helper's thread, unless no client could be opened. */
     void (*work)(struct http_helper *h, struct sherd_client *client);
     /* Runs in the server's thread after http_helper_notify(), and a last time with `has_ended`,

@@ -8,6 +8,7 @@ echo text >"$work/origin/page"
 cluster_up --secure --nodes 3 --code 2+1 --origin-dirs "$work/origin"
 expect 0 sherd ns create fetched --origin "file://$work/origin"
 expect 0 sherd ns create other
+expect 0 sherd ns set default --search on
 add() { expect 0 sherd user add "$@" --out "$work/$1.key"; }
 add reader --role reader
 add writer --role writer

@@ -1,0 +1,1 @@
+sherd_add_script(cluster search_query LONG SECONDS 40)
