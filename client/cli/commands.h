@@ -28,6 +28,8 @@ extern const struct cli_command cli_txn_ls, cli_txn_resolve;
 extern const struct cli_command cli_watch;
 /* scan.c, import.c */
 extern const struct cli_command cli_scan, cli_import, cli_verify;
+/* search.c */
+extern const struct cli_command cli_search;
 /* export.c */
 extern const struct cli_command cli_export;
 /* backup.c */

@@ -61,6 +61,7 @@ static const struct cli_command *const commands[] = {
     &cli_exists,
     &cli_ttl,
     &cli_scan,
+    &cli_search,
     &cli_import,
     &cli_export,
     &cli_verify,

@@ -181,7 +181,7 @@ static const struct row {
     [CLI_CURSOR] = {"cursor", TEXT, FIELD(cursor), 0, 0, "TEXT",
                     "go on where an earlier search with the same query ended"},
     [CLI_CA] = {"ca", PATH, FIELD(ca), 0, 0, "FILE",
-                "trust this certificate authority (default: the cluster's, or the system's)"},
+                "trust this certificate authority (default: those of the system)"},
 };
 /* clang-format on */
 
@@ -222,6 +222,8 @@ static const struct wording {
     {&cli_pool_set, CLI_NODES, "IDS", "all nodes of the pool, such as 0,2,5-8"},
     {&cli_get, CLI_OUT, "FILE", "write the value to FILE; -: to stdout (default)"},
     {&cli_scan, CLI_LIMIT, "N", "stop after N keys"},
+    {&cli_search, CLI_LIMIT, "N", "stop after N hits (default: 20)"},
+    {&cli_search, CLI_PREFIX, "TEXT", "only keys that begin with TEXT"},
     {&cli_watch, CLI_LIMIT, "N", "stop after N changes"},
     {&cli_top, CLI_LIMIT, "N", "stop after N snapshots"},
     {&cli_del, CLI_PREFIX, "TEXT", "delete all keys that begin with TEXT"},

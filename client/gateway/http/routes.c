@@ -40,6 +40,8 @@ static const struct route {
      SCOPE_KEY, SHERD_ROLE_WRITER, "delete_value"},
     {"GET",    NAMESPACE "/keys",       "prefix limit cursor", &http_list_keys,
      SCOPE_KEYS, SHERD_ROLE_READER, "list_keys"},
+    {"GET",    NAMESPACE "/search",     "q prefix limit cursor share", &http_search,
+     SCOPE_KEYS, SHERD_ROLE_READER, "search"},
     {"GET",    NAMESPACE "/where/{key}", "key",                &http_get_where,
      SCOPE_KEY, SHERD_ROLE_READER, "get_where"},
     {"GET",    NAMESPACE "/alloc/{key}", "",                   &http_get_alloc,

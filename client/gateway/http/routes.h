@@ -19,6 +19,7 @@ extern const struct http_handler http_refresh;                      /* admin/ori
 extern const struct http_handler http_get_status, http_get_top, http_get_du, http_get_rebalance;
 /* state/whatif.c */
 extern const struct http_handler http_whatif_stop, http_whatif_lose, http_whatif_drain;
+extern const struct http_handler http_search; /* search/route.c */
 /* admin/pools.c */
 extern const struct http_handler http_get_pools, http_create_pool, http_set_pool, http_remove_pool;
 /* admin/session.c */

@@ -34,6 +34,14 @@ class Contract(Case):
             self.assertEqual(self.ok("GET", path + "/keys/page").body, text)
         self.assert_error(call("POST", "/v1/namespaces/default/refresh/page"), 400, "UNSUPPORTED")
 
+    def test_a_searchable_namespace_finds_a_word(self):
+        path = "/v1/namespaces/searched"
+        sherd("ns", "create", "searched", "--search", "on")
+        self.ok("PUT", path + "/keys/fruit", "a red apple")
+        self.wait_until(lambda: self.ok("GET", path + "/search?q=apple").json["hits"])
+        self.ok("PUT", path + "/keys/fruit", "a pear")
+        self.assertEqual(self.ok("GET", path + "/search?q=apple").json["hits"], [])
+
     def test_document_is_valid(self):
         validate(self.ok("GET", "/openapi.json").json, json.loads(OPENAPI_SCHEMA.read_text()))
 

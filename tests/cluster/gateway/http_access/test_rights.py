@@ -24,6 +24,7 @@ TABLE = {
     "putValue": [("PUT", KEYS + "KEY", "v", WRITERS)],
     "deleteValue": [("DELETE", KEYS + "KEY", None, WRITERS)],
     "listKeys": [("GET", NS + "/keys?prefix=KEY", None, READERS)],
+    "search": [("GET", NS + "/search?q=v&prefix=KEY", None, READERS)],
     "streamChanges": [("GET", NS + "/changes?prefix=KEY", None, READERS)],
     "batchGet": [("POST", NS + "/batch/get", {"keys": ["mine/0", "KEY"]}, READERS)],
     "batchPut": [("POST", NS + "/batch/put", {"items": [{**ITEM, "key": "mine/0"}, ITEM]}, WRITERS)],
