@@ -3,8 +3,6 @@
  * A round asks each share for a page, in a helper thread each, merges the pages, and compares the
  * version of each hit with the cluster's. That comparison alone keeps old values out, however far
  * an index lags. If it leaves the page short, further rounds follow for a while. */
-#include <sherd/async.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "client/gateway/http/helper.h"
@@ -117,17 +115,23 @@ static void on_checked(struct sherd_op *op)
     if (--s->pending == 0) end_round(r);
 }
 
-static bool submit_look(struct http_request *r, struct sherd_op *op, struct sherd_bytes key,
-                        void (*done)(struct sherd_op *op))
+static bool submit_check(struct http_request *r, struct check *c)
 {
+    struct sherd_op *op = &c->op;
+    struct http_problem problem;
+
     sherd_value_fini(&op->result);
+    c->key.size = 0;
+
+    bool has_key = http_json_get_bytes(c->hit, "key", &c->key, &problem);
+
     *op = (struct sherd_op){.kind = SHERD_OP_LOOK,
                             .ns = r->ns,
-                            .key = key,
+                            .key = http_view(&c->key),
                             .skip_origin = true,
-                            .done = done,
+                            .done = on_checked,
                             .context = r};
-    if (sherd_submit(r->server->client, op) == 0) return true;
+    if (has_key && sherd_submit(r->server->client, op) == 0) return true;
     op->outcome = SHERD_NO_MEMORY;
     return false;
 }
@@ -138,51 +142,24 @@ static void check_hits(struct http_request *r)
 
     for (s->check_count = 0; s->check_count < s->question.query.limit; s->check_count++) {
         struct check *c = &s->checks[s->check_count];
-        struct http_problem problem;
 
         c->hit = http_merge_pick(&s->merge, &c->source);
         if (!c->hit) break;
-        c->key.size = 0;
-        if (!http_json_get_bytes(c->hit, "key", &c->key, &problem))
-            c->op.outcome = SHERD_NO_MEMORY;
-        else if (submit_look(r, &c->op, http_view(&c->key), on_checked))
-            s->pending++;
+        if (submit_check(r, c)) s->pending++;
     }
     if (s->pending == 0) end_round(r);
 }
 
 /* ---- asking the shares ---- */
 
-static void on_newest_rules(struct sherd_op *op)
-{
-    struct http_request *r = op->context;
-    struct searching *s = r->state;
-    struct sherd_ns_rules rules;
-
-    if (!sherd_ns_rules(r->server->client, r->ns, &rules)) {
-        http_fail_outcome(r, SHERD_NO_NAMESPACE);
-    } else if (!rules.is_searchable) {
-        http_fail(r, MHD_HTTP_CONFLICT, "SEARCH_OFF",
-                  "the namespace is not searchable; 'sherd ns set %s --search on' makes it so",
-                  r->ns_name);
-    } else {
-        s->is_building = true;
-        for (unsigned i = 0; i < s->merge.count; i++)
-            s->merge.sources[i] =
-                (struct http_merge_source){.has_ended = true, .page = s->merge.sources[i].page};
-        reply(r);
-    }
-}
-
 /* Replies for a share that has no page. */
 static void fail(struct http_request *r, const struct http_share_answer *answer)
 {
-    struct searching *s = r->state;
-
     switch (answer->status) {
-    case SEARCH_OFF: /* or just turned on; an operation brings an idle client the newest map */
-        if (!submit_look(r, &s->checks[0].op, http_text("search"), on_newest_rules))
-            http_fail_outcome(r, SHERD_NO_MEMORY);
+    case SEARCH_OFF:
+        http_fail(r, MHD_HTTP_CONFLICT, "SEARCH_OFF",
+                  "the namespace is not searchable; 'sherd ns set %s --search on' makes it so",
+                  r->ns_name);
         break;
     case SEARCH_BAD_QUERY:
         http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_QUERY", "%s", answer->message);

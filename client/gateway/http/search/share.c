@@ -2,6 +2,7 @@
 
 #include <bsd/string.h>
 #include <curl/curl.h>
+#include <sherd/async.h>
 #include <strings.h>
 
 #include "client/base/log.h"
@@ -71,6 +72,26 @@ static json_t *page_json(const struct search_result *result)
                      result->is_building, "windowed", result->is_windowed);
 }
 
+/* It asks a new client, because the map of an idle one may be older than the user's `ns set`. */
+static bool is_known_to_be_off(const struct gateway *gateway, const char *name)
+{
+    struct sherd_options options = gateway->cluster;
+    enum sherd_outcome outcome = SHERD_NO_CLUSTER;
+    struct sherd_client *client = NULL;
+    struct sherd_ns_rules rules;
+    char error[SEARCH_MESSAGE_SIZE];
+    uint32_t ns = 0;
+
+    options.timeout_ms = SEARCH_TIMEOUT_MS;
+
+    bool is_off = sherd_open(&options, &client, error, sizeof(error)) == 0 &&
+                  sherd_ns_find(client, name, &ns, &outcome) == 0 && outcome == SHERD_OK &&
+                  sherd_ns_rules(client, ns, &rules) && !rules.is_searchable;
+
+    sherd_close(client);
+    return is_off;
+}
+
 static void ask_index(const struct http_share_question *question, const char *after,
                       struct http_share_answer *out)
 {
@@ -79,6 +100,10 @@ static void ask_index(const struct http_share_question *question, const char *af
 
     query.after = after;
     search_run(question->gateway->search, &query, &result);
+    if (result.status == SEARCH_OFF && !is_known_to_be_off(question->gateway, query.ns)) {
+        result.status = SEARCH_OK;
+        result.is_building = true;
+    }
     if (result.status == SEARCH_OK) out->page = page_json(&result);
     if (result.status != SEARCH_OK || out->page) {
         out->status = result.status;
@@ -194,6 +219,8 @@ static bool is_page(json_t *page)
         json_t *hit = json_array_get(hits, i);
 
         if (!json_is_string(json_object_get(hit, "version")) ||
+            json_is_string(json_object_get(hit, "key")) ==
+                json_is_string(json_object_get(hit, "key_base64")) ||
             !json_is_number(json_object_get(hit, "score")) ||
             !json_is_array(json_object_get(hit, "snippet")) ||
             !is_position(json_object_get(hit, "position")))
