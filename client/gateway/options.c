@@ -150,152 +150,150 @@ static void set_control(struct gateway_options *o)
             "give both --local-dir and --local-sherd, the latter as an absolute path");
     o->gateway.local_dir = dir->value;
     o->gateway.local_sherd = program->value;
-    /* It needs the configuration's `security`. */
-    static void set_search_peers(struct gateway_options * o)
-    {
-        const struct sherd_argument *peers = sherd_arguments_find(&o->arguments, "search-peers");
-        const char *ca = sherd_arguments_value(&o->arguments, "search-ca");
+}
 
-        if (!peers || *peers->value == '\0') return;
-        o->gateway.search_settings.peers = peers->value;
-        if (ca && *ca != '\0') o->gateway.search_settings.ca = ca;
+/* It needs the configuration's `security`. */
+static void set_search_peers(struct gateway_options *o)
+{
+    const struct sherd_argument *peers = sherd_arguments_find(&o->arguments, "search-peers");
+    const char *ca = sherd_arguments_value(&o->arguments, "search-ca");
 
-        const char *fault = http_share_check_peers(&o->gateway);
-        if (fault) sherd_daemon_fail(SHERD_EXIT_USAGE, "%s %s", peers->origin, fault);
+    if (!peers || *peers->value == '\0') return;
+    o->gateway.search_settings.peers = peers->value;
+    if (ca && *ca != '\0') o->gateway.search_settings.ca = ca;
+
+    const char *fault = http_share_check_peers(&o->gateway);
+    if (fault) sherd_daemon_fail(SHERD_EXIT_USAGE, "%s %s", peers->origin, fault);
+}
+
+/* Each thread gets an equal share. */
+static void set_near_cache(struct gateway_options *o)
+{
+    const struct sherd_argument *size = sherd_arguments_find(&o->arguments, "near-cache");
+    const struct sherd_argument *time = sherd_arguments_find(&o->arguments, "near-staleness");
+    uint64_t bytes = 0, ms = 0;
+
+    if (size && (sherd_parse_size(size->value, &bytes) < 0 ||
+                 (bytes != 0 && bytes / o->gateway.threads < SHERD_NEAR_BYTES_MIN)))
+        sherd_daemon_fail(SHERD_EXIT_USAGE,
+                          "%s must be 0, or a size with at least 64KiB for each thread, not '%s'",
+                          size->origin, size->value);
+    if (time && (sherd_parse_duration(time->value, 0, &ms) < 0 ||
+                 ms < SHERD_NEAR_STALENESS_MS_MIN || ms > SHERD_NEAR_STALENESS_MS_MAX))
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "%s must be a time from 10ms to 60s, not '%s'",
+                          time->origin, time->value);
+    o->gateway.near = (struct sherd_near_options){
+        .bytes = bytes / o->gateway.threads, .staleness_ms = (uint32_t)ms, .on_request = true};
+}
+
+/* Returns the one of --dir, --conf and --seeds that counts, or NULL. Any of them on the command
+ * line wins over the variables of all three, which come later among the arguments. */
+static const struct sherd_argument *find_cluster(const struct sherd_arguments *arguments)
+{
+    const struct sherd_argument *found = NULL;
+
+    for (size_t i = 0; i < arguments->count; i++) {
+        const struct sherd_argument *given = &arguments->all[i];
+
+        if (strcmp(given->name, "dir") != 0 && strcmp(given->name, "conf") != 0 &&
+            strcmp(given->name, "seeds") != 0)
+            continue;
+        if (found && found->is_variable == given->is_variable)
+            sherd_daemon_fail(SHERD_EXIT_USAGE, "give only one of %s",
+                              given->is_variable ? "SHERD_DIR, SHERD_CONF and SHERD_SEEDS"
+                                                 : "--dir, --conf and --seeds");
+        if (!found) found = given;
     }
+    return found;
+}
 
-    /* Each thread gets an equal share. */
-    static void set_near_cache(struct gateway_options * o)
-    {
-        const struct sherd_argument *size = sherd_arguments_find(&o->arguments, "near-cache");
-        const struct sherd_argument *time = sherd_arguments_find(&o->arguments, "near-staleness");
-        uint64_t bytes = 0, ms = 0;
+static void set_cluster(struct gateway_options *o)
+{
+    const struct sherd_argument *given = find_cluster(&o->arguments);
+    struct sherd_options *cluster = &o->gateway.cluster;
 
-        if (size && (sherd_parse_size(size->value, &bytes) < 0 ||
-                     (bytes != 0 && bytes / o->gateway.threads < SHERD_NEAR_BYTES_MIN)))
-            sherd_daemon_fail(
-                SHERD_EXIT_USAGE,
-                "%s must be 0, or a size with at least 64KiB for each thread, not '%s'",
-                size->origin, size->value);
-        if (time && (sherd_parse_duration(time->value, 0, &ms) < 0 ||
-                     ms < SHERD_NEAR_STALENESS_MS_MIN || ms > SHERD_NEAR_STALENESS_MS_MAX))
-            sherd_daemon_fail(SHERD_EXIT_USAGE, "%s must be a time from 10ms to 60s, not '%s'",
-                              time->origin, time->value);
-        o->gateway.near = (struct sherd_near_options){
-            .bytes = bytes / o->gateway.threads, .staleness_ms = (uint32_t)ms, .on_request = true};
+    if (!given) return;
+    if (*given->value == '\0')
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "--dir, --conf and --seeds must not be empty");
+    if (strcmp(given->name, "seeds") == 0) cluster->seeds = given->value;
+    if (strcmp(given->name, "conf") == 0) cluster->conf = given->value;
+    if (strcmp(given->name, "dir") != 0) return;
+    if (snprintf(o->conf, sizeof(o->conf), "%s/cluster.conf", given->value) >= (int)sizeof(o->conf))
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "%s is too long", given->origin);
+    cluster->conf = o->conf;
+}
+
+/* The library reads no variables, so it gets the nodes of SHERD_NODES as seeds. */
+static void use_nodes_as_seeds(struct gateway_options *o, const struct sherd_conf *conf)
+{
+    for (size_t i = 0; i < conf->node_count; i++) {
+        if (i > 0) strlcat(o->seeds, ",", sizeof(o->seeds));
+        strlcat(o->seeds, conf->nodes[i].endpoint, sizeof(o->seeds));
     }
+    o->gateway.cluster.seeds = o->seeds;
+    o->gateway.cluster.conf = NULL;
+}
 
-    /* Returns the one of --dir, --conf and --seeds that counts, or NULL. Any of them on the command
-     * line wins over the variables of all three, which come later among the arguments. */
-    static const struct sherd_argument *find_cluster(const struct sherd_arguments *arguments)
-    {
-        const struct sherd_argument *found = NULL;
+static void load_configuration(struct gateway_options *o)
+{
+    struct gateway *gateway = &o->gateway;
+    struct sherd_conf_source source = {.path = gateway->cluster.conf, .is_partial = true};
+    struct sherd_conf conf;
+    char error[ERROR_SIZE];
+    int rc = sherd_arguments_load(&o->arguments, source, &conf, error, sizeof(error));
 
-        for (size_t i = 0; i < arguments->count; i++) {
-            const struct sherd_argument *given = &arguments->all[i];
+    sherd_environment_warn_of_typos(&gateway_daemon);
+    if (rc < 0)
+        sherd_daemon_fail(rc == -EDOM ? SHERD_EXIT_USAGE : SHERD_EXIT_ENVIRONMENT, "%s", error);
+    gateway->settings = conf.gateway;
+    gateway->is_exposed = conf.is_security_none;
+    o->metrics = conf.metrics;
+    memcpy(o->credential, conf.credential, sizeof(o->credential));
+    if (*o->credential != '\0') gateway->cluster.credential = o->credential;
+    if (sherd_arguments_find(&o->arguments, "straggler-ms"))
+        gateway->cluster.straggler_ms = conf.straggler_ms;
+    if (sherd_arguments_find(&o->arguments, "nodes") && !gateway->cluster.seeds)
+        use_nodes_as_seeds(o, &conf);
+    sherd_conf_fini(&conf);
+}
 
-            if (strcmp(given->name, "dir") != 0 && strcmp(given->name, "conf") != 0 &&
-                strcmp(given->name, "seeds") != 0)
-                continue;
-            if (found && found->is_variable == given->is_variable)
-                sherd_daemon_fail(SHERD_EXIT_USAGE, "give only one of %s",
-                                  given->is_variable ? "SHERD_DIR, SHERD_CONF and SHERD_SEEDS"
-                                                     : "--dir, --conf and --seeds");
-            if (!found) found = given;
-        }
-        return found;
+void gateway_options_parse(struct gateway_options *o, int argc, char **argv)
+{
+    const struct sherd_arguments *given = &o->arguments;
+    struct sherd_options *cluster = &o->gateway.cluster;
+
+    log_init("gateway", SHERD_LOG_INFO);
+    if (!sherd_options_parse(&gateway_daemon, argc, argv, &o->arguments)) {
+        if (!given->stray) sherd_daemon_fail(SHERD_EXIT_USAGE, "see --help");
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "'%s' is no option; see --help", given->stray);
     }
+    set_cluster(o);
+    add_addresses(o);
+    set_s3(o);
+    set_control(o);
+    set_search(o);
+    cluster->ns = sherd_arguments_value(given, "ns");
+    o->gateway.ns = cluster->ns ? cluster->ns : "default";
+    o->gateway.threads = number_of(o, "threads", 1, GATEWAY_THREADS_MAX);
+    o->gateway.connections_max =
+        number_of(o, "max-connections", GATEWAY_CONNECTIONS_DEFAULT, CONNECTIONS_MAX);
+    set_near_cache(o);
+    o->needs_users = sherd_arguments_find(given, "auth") != NULL;
+    o->needs_tls =
+        sherd_arguments_find(given, "tls-cert-path") || sherd_arguments_find(given, "tls-key-path");
 
-    static void set_cluster(struct gateway_options * o)
-    {
-        const struct sherd_argument *given = find_cluster(&o->arguments);
-        struct sherd_options *cluster = &o->gateway.cluster;
+    /* An empty --credential must not turn off the sign-in that the file asks for. */
+    struct sherd_argument *credential;
+    while ((credential = sherd_arguments_find(given, "credential")) && *credential->value == '\0')
+        sherd_argument_withdraw(credential);
 
-        if (!given) return;
-        if (*given->value == '\0')
-            sherd_daemon_fail(SHERD_EXIT_USAGE, "--dir, --conf and --seeds must not be empty");
-        if (strcmp(given->name, "seeds") == 0) cluster->seeds = given->value;
-        if (strcmp(given->name, "conf") == 0) cluster->conf = given->value;
-        if (strcmp(given->name, "dir") != 0) return;
-        if (snprintf(o->conf, sizeof(o->conf), "%s/cluster.conf", given->value) >=
-            (int)sizeof(o->conf))
-            sherd_daemon_fail(SHERD_EXIT_USAGE, "%s is too long", given->origin);
-        cluster->conf = o->conf;
-    }
-
-    /* The library reads no variables, so it gets the nodes of SHERD_NODES as seeds. */
-    static void use_nodes_as_seeds(struct gateway_options * o, const struct sherd_conf *conf)
-    {
-        for (size_t i = 0; i < conf->node_count; i++) {
-            if (i > 0) strlcat(o->seeds, ",", sizeof(o->seeds));
-            strlcat(o->seeds, conf->nodes[i].endpoint, sizeof(o->seeds));
-        }
-        o->gateway.cluster.seeds = o->seeds;
-        o->gateway.cluster.conf = NULL;
-    }
-
-    static void load_configuration(struct gateway_options * o)
-    {
-        struct gateway *gateway = &o->gateway;
-        struct sherd_conf_source source = {.path = gateway->cluster.conf, .is_partial = true};
-        struct sherd_conf conf;
-        char error[ERROR_SIZE];
-        int rc = sherd_arguments_load(&o->arguments, source, &conf, error, sizeof(error));
-
-        sherd_environment_warn_of_typos(&gateway_daemon);
-        if (rc < 0)
-            sherd_daemon_fail(rc == -EDOM ? SHERD_EXIT_USAGE : SHERD_EXIT_ENVIRONMENT, "%s", error);
-        gateway->settings = conf.gateway;
-        gateway->is_exposed = conf.is_security_none;
-        o->metrics = conf.metrics;
-        memcpy(o->credential, conf.credential, sizeof(o->credential));
-        if (*o->credential != '\0') gateway->cluster.credential = o->credential;
-        if (sherd_arguments_find(&o->arguments, "straggler-ms"))
-            gateway->cluster.straggler_ms = conf.straggler_ms;
-        if (sherd_arguments_find(&o->arguments, "nodes") && !gateway->cluster.seeds)
-            use_nodes_as_seeds(o, &conf);
-        sherd_conf_fini(&conf);
-    }
-
-    void gateway_options_parse(struct gateway_options * o, int argc, char **argv)
-    {
-        const struct sherd_arguments *given = &o->arguments;
-        struct sherd_options *cluster = &o->gateway.cluster;
-
-        log_init("gateway", SHERD_LOG_INFO);
-        if (!sherd_options_parse(&gateway_daemon, argc, argv, &o->arguments)) {
-            if (!given->stray) sherd_daemon_fail(SHERD_EXIT_USAGE, "see --help");
-            sherd_daemon_fail(SHERD_EXIT_USAGE, "'%s' is no option; see --help", given->stray);
-        }
-        set_cluster(o);
-        add_addresses(o);
-        set_s3(o);
-        set_control(o);
-        set_search(o);
-        cluster->ns = sherd_arguments_value(given, "ns");
-        o->gateway.ns = cluster->ns ? cluster->ns : "default";
-        o->gateway.threads = number_of(o, "threads", 1, GATEWAY_THREADS_MAX);
-        o->gateway.connections_max =
-            number_of(o, "max-connections", GATEWAY_CONNECTIONS_DEFAULT, CONNECTIONS_MAX);
-        set_near_cache(o);
-        o->needs_users = sherd_arguments_find(given, "auth") != NULL;
-        o->needs_tls = sherd_arguments_find(given, "tls-cert-path") ||
-                       sherd_arguments_find(given, "tls-key-path");
-
-        /* An empty --credential must not turn off the sign-in that the file asks for. */
-        struct sherd_argument *credential;
-        while ((credential = sherd_arguments_find(given, "credential")) &&
-               *credential->value == '\0')
-            sherd_argument_withdraw(credential);
-
-        load_configuration(o);
-        set_search_peers(o);
-        if (!cluster->conf && !cluster->seeds && !cluster->credential)
-            sherd_daemon_fail(
-                SHERD_EXIT_USAGE,
-                "name the cluster with --dir, --conf, --seeds or --credential; see --help");
-        if (o->address_count == 0)
-            sherd_daemon_fail(
-                SHERD_EXIT_USAGE,
-                "give an address with --redis, --memcached, --http or --s3; see --help");
-    }
+    load_configuration(o);
+    set_search_peers(o);
+    if (!cluster->conf && !cluster->seeds && !cluster->credential)
+        sherd_daemon_fail(
+            SHERD_EXIT_USAGE,
+            "name the cluster with --dir, --conf, --seeds or --credential; see --help");
+    if (o->address_count == 0)
+        sherd_daemon_fail(SHERD_EXIT_USAGE,
+                          "give an address with --redis, --memcached, --http or --s3; see --help");
+}
