@@ -1,0 +1,8 @@
+#!/bin/sh
+# search_index.sh: a gateway's search index follows the cluster, resumes, and is built again.
+. tests/cluster/harness/lib.sh
+. tests/cluster/gateway/gateway.sh
+
+cluster_up --store memory
+METRICS_PORT=$(random_port) GATEWAY=$gateway SHERD=$sherd CLUSTER=$cluster WORK=$work \
+    /usr/bin/python3 "$(dirname "$0")/test_index.py" "$@" || fail "see above"

@@ -1,0 +1,1 @@
+sherd_add_test(unit search_index LINKS sherd_gateway_core)
