@@ -32,7 +32,7 @@ QUERIES = {
     "a phrase of them": '"w1 w2"',
     "a short prefix": "w1*",
     "a word and a prefix": "red AND apple*",
-    "a long prefix in every document": "comm*",
+    "a prefix in every document": "comm*",
 }
 
 

@@ -19,7 +19,8 @@ static const char schema[] =
     "CREATE INDEX unread ON docs(id) WHERE version IS NULL;"
     "CREATE TABLE gone(id INTEGER PRIMARY KEY, text TEXT);"
     "CREATE VIRTUAL TABLE words USING fts5(text, content='', prefix='1 2 3',"
-    " tokenize='" SEARCH_TOKENIZER "');";
+    " tokenize='" SEARCH_TOKENIZER "');"
+    "CREATE VIRTUAL TABLE vocabulary USING fts5vocab(words, instance);";
 
 static const char pragmas[] = "PRAGMA journal_mode=WAL; PRAGMA synchronous=NORMAL;"
                               "PRAGMA journal_size_limit=67108864; PRAGMA wal_autocheckpoint=8192;"

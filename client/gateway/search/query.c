@@ -27,7 +27,7 @@ struct run {
     sqlite3 *db;
     struct search_words words;
     sqlite3_stmt *select_matches, *select_document;
-    char expression[SEARCH_EXPRESSION_SIZE];
+    struct search_expression expression;
 
     struct search_window window;
     bool has_older; /* there are matches beyond the window */
@@ -54,26 +54,24 @@ static void describe(const Fts5ExtensionApi *api, Fts5Context *row, sqlite3_cont
     *match = (struct search_match){.id = api->xRowid(row), .length = (uint32_t)length};
     if (rc == SQLITE_OK) rc = api->xInstCount(row, &instances);
     for (int i = 0; i < instances && rc == SQLITE_OK; i++) {
-        int term = 0, column = 0, word = 0;
+        int phrase = 0, column = 0, word = 0;
 
-        rc = api->xInst(row, i, &term, &column, &word);
+        rc = api->xInst(row, i, &phrase, &column, &word);
+
+        uint8_t term = r->expression.terms[phrase];
         if (match->counts[term] < UINT8_MAX) match->counts[term]++;
         if (match->spots.count < SEARCH_MARKS_MAX)
-            match->spots.all[match->spots.count++] = (struct search_spot){
-                (uint32_t)word, (uint16_t)api->xPhraseSize(row, term), (uint8_t)term};
+            match->spots.all[match->spots.count++] =
+                (struct search_spot){(uint32_t)word, (uint16_t)api->xPhraseSize(row, phrase), term};
     }
     if (rc != SQLITE_OK) sqlite3_result_error_code(call, rc);
 }
 
-/* One read transaction lets the matches and their documents agree. */
 static int prepare(struct run *r)
 {
     struct sherd_bytes prefix = r->query->prefix;
     int rc = r->words.fts->xCreateFunction(r->words.fts, "describe", r, describe, NULL);
 
-    sqlite3_progress_handler(r->db, PROGRESS_STEPS, is_late, r);
-    sqlite3_busy_timeout(r->db, (int)sherd_clock_ms_until(r->deadline_us));
-    if (rc == SQLITE_OK) rc = sqlite3_exec(r->db, "BEGIN", NULL, NULL, NULL);
     if (rc == SQLITE_OK)
         rc = sqlite3_prepare_v2(r->db, "SELECT key, version, text FROM docs WHERE id = ?1", -1,
                                 &r->select_document, NULL);
@@ -81,7 +79,7 @@ static int prepare(struct run *r)
         rc = sqlite3_prepare_v2(r->db, prefix.size > 0 ? select_prefixed : select_all, -1,
                                 &r->select_matches, NULL);
     if (rc == SQLITE_OK)
-        rc = sqlite3_bind_text(r->select_matches, 1, r->expression, -1, SQLITE_STATIC);
+        rc = sqlite3_bind_text(r->select_matches, 1, r->expression.text, -1, SQLITE_STATIC);
     if (rc == SQLITE_OK && prefix.size > 0)
         rc = sqlite3_bind_blob(r->select_matches, 3, prefix.data, (int)prefix.size, SQLITE_STATIC);
     return rc;
@@ -189,9 +187,14 @@ static int answer(struct run *r, const char *path)
     int rc = sqlite3_open_v2(path ? path : ":memory:", &r->db,
                              SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
 
+    if (rc != SQLITE_OK) return rc;
+    sqlite3_progress_handler(r->db, PROGRESS_STEPS, is_late, r);
+    sqlite3_busy_timeout(r->db, (int)sherd_clock_ms_until(r->deadline_us));
+    /* One read transaction lets the words, their matches and the documents agree. */
+    rc = sqlite3_exec(r->db, "BEGIN", NULL, NULL, NULL);
     if (rc == SQLITE_OK) rc = search_words_init(&r->words, r->db);
     if (rc != SQLITE_OK) return rc;
-    if (!search_translate(&r->words, query->text, r->expression, result->message)) {
+    if (!search_translate(&r->words, query->text, &r->expression, result->message)) {
         result->status = SEARCH_BAD_QUERY;
     } else if (resumes && !search_position_parse(query->after, &r->window, &after)) {
         result->status = SEARCH_BAD_POSITION;

@@ -9,9 +9,10 @@
 struct translation {
     const struct search_words *words;
     const char *at, *end;
-    char *expression, *message;
+    struct search_expression *expression;
+    char *message;
     size_t size; /* of the expression */
-    unsigned terms, depth;
+    unsigned terms, phrases, depth;
     bool has_operand;    /* the expression ends with a term or a closing parenthesis */
     const char *pending; /* an operator that waits for its right side, or NULL */
 };
@@ -31,7 +32,7 @@ __attribute__((format(printf, 2, 3))) static bool refuse(struct translation *t, 
 static void emit(struct translation *t, const char *before, struct sherd_bytes text,
                  const char *after)
 {
-    t->size += (size_t)snprintf(t->expression + t->size, SEARCH_EXPRESSION_SIZE - t->size,
+    t->size += (size_t)snprintf(t->expression->text + t->size, SEARCH_EXPRESSION_SIZE - t->size,
                                 "%s%.*s%s", before, (int)text.size, (const char *)text.data, after);
 }
 
@@ -47,6 +48,25 @@ static void begin_operand(struct translation *t)
     t->pending = NULL;
 }
 
+static void emit_phrase(struct translation *t, struct sherd_bytes text, bool is_prefix)
+{
+    emit(t, "\"", text, is_prefix ? "\"* " : "\" ");
+    t->expression->terms[t->phrases++] = (uint8_t)(t->terms - 1);
+}
+
+static bool emit_completions(struct translation *t, struct sherd_bytes prefix)
+{
+    struct search_completions found;
+
+    search_words_complete(t->words, prefix, &found);
+    for (size_t i = 0; i < found.count; i++) {
+        emit_word(t, i == 0 ? "(" : "OR");
+        emit_phrase(t, (struct sherd_bytes){found.all[i], strlen(found.all[i])}, false);
+    }
+    if (found.count > 0) emit_word(t, ")");
+    return found.count > 0;
+}
+
 static bool add_term(struct translation *t, struct sherd_bytes text, bool is_prefix)
 {
     if (!search_words_exist(t->words, text)) {
@@ -56,7 +76,7 @@ static bool add_term(struct translation *t, struct sherd_bytes text, bool is_pre
     if (++t->terms > SEARCH_TERMS_MAX)
         return refuse(t, "The query has more than %d words and phrases.", SEARCH_TERMS_MAX);
     begin_operand(t);
-    emit(t, "\"", text, is_prefix ? "\"* " : "\" ");
+    if (!is_prefix || !emit_completions(t, text)) emit_phrase(t, text, is_prefix);
     t->has_operand = true;
     return true;
 }
@@ -146,11 +166,11 @@ static bool read_all(struct translation *t)
 }
 
 bool search_translate(const struct search_words *words, struct sherd_bytes query,
-                      char expression[SEARCH_EXPRESSION_SIZE], char message[SEARCH_MESSAGE_SIZE])
+                      struct search_expression *expression, char message[SEARCH_MESSAGE_SIZE])
 {
     struct translation t = {.words = words, .expression = expression, .message = message};
 
-    *expression = *message = '\0';
+    *expression->text = *message = '\0';
     if (query.size == 0) return refuse(&t, "The query is empty.");
     if (query.size > SEARCH_QUERY_BYTES_MAX)
         return refuse(&t, "The query is longer than %d bytes.", SEARCH_QUERY_BYTES_MAX);

@@ -84,6 +84,9 @@ static void queries(void **state)
         {"\"red apple\"",             "a"  },
         {"\"apple red\"",             ""   },
         {"\"red app\"*",              "ba" },
+        {"APPL* NOT green",           "ba" },
+        {"zebr*",                     ""   },
+        {"item*",                     "gh" },
         {"applic*",                   "b"  },
         {"apple NOT red",             "c"  },
         {"apple AND NOT red",         "c"  },
@@ -109,6 +112,8 @@ static void queries(void **state)
     put("c", "green\napple");
     put("d", "{\"name\": \"Caf\\u00e9 \\\"Cr\u00e8me\\\"\"}");
     put("e", "{\"mail\" : [\"ann@example.org\", 19.90, true]}");
+    put("g", "item1 item2 item3 item4 item5 item6 item7 item8");
+    put("h", "item9");
     put("f", "red apple \xff");
     for (size_t i = 0; i < COUNT(cases); i++)
         if (strcmp(find(cases[i][0]), cases[i][1]) != 0)
