@@ -1,0 +1,61 @@
+"""The namespaces page: space, and an administrator's changes."""
+import json
+import os
+
+from browser import Case, sherd
+from values import put
+
+
+def rules(name):
+    listed = json.loads(sherd("ns", "list", "--json"))["namespaces"]
+    return next((ns for ns in listed if ns["name"] == name), None)
+
+
+class Namespaces(Case):
+    def assert_rules(self, name, **wanted):
+        self.gone("dialog")
+        found = rules(name)
+        self.assertEqual({rule: found[rule] for rule in wanted}, wanted)
+
+    def test_space_and_saving(self):
+        sherd("ns", "create", "photos", "--quota", "8MiB", "--search", "on")
+        for i in range(4):
+            put(str(i), os.urandom(1 << 19), ns="photos")
+        self.sign_in(address="namespaces")
+        self.see("2+1 4 2 MiB 3 MiB 3 MiB (50%)", "[data-key=photos]")
+        self.see("Saved against three copies: 3 MiB (50%)")
+        self.check_looks("namespaces")
+        self.click("photos")
+        self.see("4 keys on this page")
+
+    def test_create_change_and_drop(self):
+        self.sign_in(address="namespaces")
+        self.click("New namespace")
+        self.enter(name="sessions", kind="cache", code="<b>", default_ttl="90m", quota="1G")
+        self.click("More rules")
+        self.enter(evict="lfu")
+        self.click("Create")
+        self.see("not '<b>'", ".failure")
+        self.check_looks("namespace-new")
+        self.enter(code="1+1")
+        self.click("Create")
+        self.assert_rules("sessions", kind="cache", k=1, m=1, evict="lfu", default_ttl_s=5400)
+
+        self.click("Change sessions")
+        self.assertEqual(self.find("[name=default_ttl]").get_property("value"), "90m")
+        sherd("ns", "set", "sessions", "--compress", "lz4")  # another administrator
+        self.enter(quota="", search="on")
+        self.click("Save")
+        self.assert_rules("sessions", quota_bytes=0, search=True, compress="lz4", default_ttl_s=5400)
+
+        self.click("Drop sessions")
+        self.see("for good", "dialog")
+        self.assertFalse(self.named("Drop")[0].is_enabled())
+        self.click("Cancel")
+        self.assert_rules("sessions", kind="cache")
+        self.click("Drop sessions")
+        self.enter(confirmation="sessions")
+        self.click("Drop")
+        self.gone("dialog")
+        self.gone("[data-key=sessions]")
+        self.assertIsNone(rules("sessions"))
