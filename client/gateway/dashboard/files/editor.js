@@ -36,7 +36,10 @@ function secondsOf(text) {
 }
 
 function conflict(current, isNew) {
-  if (!current) return notice("warn", "The value was deleted or has expired meanwhile. Nothing was saved.");
+  if (!current) {
+    return notice("warn", "The value was deleted or has expired meanwhile. Nothing was saved. " +
+      "A new one does not get its content type, attributes or expiry.");
+  }
   return notice("warn", h("div.stack",
     `${isNew ? "This key exists already" : "The value was changed meanwhile"}. Nothing was saved. It now holds:`,
     preview(current)));
@@ -44,8 +47,8 @@ function conflict(current, isNew) {
 
 function expiryHint(old) {
   if (!old) return "Such as 90s, 12h or 7d. If it is empty, the namespace's default applies.";
-  return `Such as 90s, 12h or 7d. Leave it empty to keep the expiry: ${
-    old.ttl === null ? "never" : `in ${duration(old.ttl)}`}.`;
+  return `Such as 90s, 12h or 7d. If it is empty, the value ${
+    old.ttl === null ? "never expires" : `still expires in ${duration(old.ttl)}`}.`;
 }
 
 // Changes the value `old` of `key`. If `old` is null, `key` is where the name of a new key begins.
@@ -60,7 +63,7 @@ export function editor(page, ns, key, old, done) {
   const type = h("input", { name: "type", pattern: "[ -~]*", placeholder: "text/plain", ...plain });
   const ttl = h("input", { name: "ttl", ...plain });
   const save = h("button.primary", "Save");
-  const problem = h("div");
+  const problem = h("div.stack", { tabindex: -1 });
   const form = h("form.stack",
     !old && field("Key", name, ["Write ", h("code", "\\xNN"), " for a byte that you cannot type."]),
     obstacle ? notice("info", `${obstacle}, so a text field would damage it. Replace it with a file.`)
@@ -68,7 +71,7 @@ export function editor(page, ns, key, old, done) {
     h("div.fields", field(obstacle ? "File" : "Or the bytes of a file", file),
       !old && field("Content type", type), field("Expires in", ttl, expiryHint(old))),
     problem,
-    h("div.row", save, h("button", { type: "button", onclick: () => finish() }, "Cancel"),
+    h("div.row", save, h("button", { type: "button", onclick: () => form.ariaBusy || finish() }, "Cancel"),
       old && h("small", "The content type and the attributes are kept.")));
   const untouched = text.value;
   let seen = old;
@@ -87,6 +90,7 @@ export function editor(page, ns, key, old, done) {
       if (error.code !== "CONDITION_FAILED") throw error;
       const current = await readValue(ns, target, page.signal);
       fill(problem, conflict(current, !old));
+      problem.focus(); // A second Enter must not overwrite what the user has yet to read.
       if (!old) return; // A new key never replaces one.
       seen = current;
       fill(save, current ? "Overwrite it" : "Create it again");
@@ -98,9 +102,11 @@ export function editor(page, ns, key, old, done) {
     event.preventDefault();
     if (form.ariaBusy) return;
     form.ariaBusy = "true";
+    text.readOnly = true;
     fill(problem);
     await write(old ? key : name.value).catch((error) => fill(problem, failure(error)));
     form.ariaBusy = null;
+    text.readOnly = false;
   };
   page.hasUnsavedWork = () => text.value !== untouched || file.files.length > 0;
   return form;
