@@ -5,6 +5,8 @@
 #include <jansson.h>
 #include <sherd/nodes.h>
 
+#include "client/report/text.h"
+
 static inline const char *report_member_state(const struct sherd_member_info *info)
 {
     if (info->state == SHERD_MEMBER_REMOVED) return "removed";
@@ -14,9 +16,9 @@ static inline const char *report_member_state(const struct sherd_member_info *in
 
 static inline json_t *report_member_json(uint16_t node, const struct sherd_member_info *info)
 {
-    return json_pack("{s:i, s:o?, s:o?, s:i, s:s, s:I}", "node", (int)node, "endpoint",
-                     json_string(info->endpoint), "zone", json_string(info->zone), "weight",
-                     (int)info->weight, "state", report_member_state(info), "slots",
+    return json_pack("{s:i, s:o, s:o, s:i, s:s, s:I}", "node", (int)node, "endpoint",
+                     report_json_text(info->endpoint), "zone", report_json_text(info->zone),
+                     "weight", (int)info->weight, "state", report_member_state(info), "slots",
                      (json_int_t)info->slots);
 }
 

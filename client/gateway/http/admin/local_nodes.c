@@ -82,7 +82,11 @@ static enum sherd_outcome control(struct http_call *call, struct sherd_client *c
     const char *error = json_string_value(json_object_get(call->json, "error"));
 
     (void)client;
-    if (call->json && !error) return SHERD_OK;
+    if (call->json && !error) {
+        json_object_del(call->json, "outcome");
+        json_object_del(call->json, "exit_code");
+        return SHERD_OK;
+    }
     call->why = q->why;
     if (rc != 0) {
         (void)snprintf(q->why, sizeof(q->why), "the gateway cannot run sherd: %s",

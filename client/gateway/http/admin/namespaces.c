@@ -32,9 +32,7 @@ enum sherd_outcome http_namespace_describe(struct sherd_client *client, const ch
     if (!all || sherd_ns_list(client, all, &count, &outcome) < 0) outcome = SHERD_NO_MEMORY;
     while (outcome == SHERD_OK && i < count && strcmp(all[i].name, name) != 0)
         i++;
-    if (outcome == SHERD_OK && name[0] == '\0')
-        *out = sherd_ns_list_json(all, count);
-    else if (outcome == SHERD_OK && i < count)
+    if (outcome == SHERD_OK && i < count)
         *out = describe_one(client, &all[i]);
     else if (outcome == SHERD_OK)
         outcome = SHERD_NO_NAMESPACE;
@@ -42,18 +40,41 @@ enum sherd_outcome http_namespace_describe(struct sherd_client *client, const ch
     return outcome;
 }
 
+struct question {
+    struct http_call call;
+    struct sherd_user user;
+};
+
 static enum sherd_outcome describe(struct http_call *call, struct sherd_client *client)
 {
     return http_namespace_describe(client, call->request->ns_name, &call->json);
 }
 
-static void run(struct http_request *r)
+/* Only those that the user may read. */
+static enum sherd_outcome list(struct http_call *call, struct sherd_client *client)
 {
-    struct http_call *call = r->state;
+    const struct question *q = (const struct question *)call;
+    struct sherd_ns *all = calloc(SHERD_NS_MAX, sizeof(*all));
+    enum sherd_outcome outcome = SHERD_OK;
+    size_t count = 0, kept = 0;
 
-    call->work = describe;
-    http_call_start(r, call);
+    if (!all || sherd_ns_list(client, all, &count, &outcome) < 0) outcome = SHERD_NO_MEMORY;
+    for (size_t i = 0; outcome == SHERD_OK && i < count; i++)
+        if (sherd_user_may(&q->user, SHERD_ROLE_READER, all[i].name)) all[kept++] = all[i];
+    if (outcome == SHERD_OK) call->json = sherd_ns_list_json(all, kept);
+    free(all);
+    return outcome;
 }
 
-const struct http_handler http_get_namespaces = {.state_size = sizeof(struct http_call),
-                                                 .run = run};
+static void run(struct http_request *r)
+{
+    struct question *q = r->state;
+
+    q->call.work = r->ns_name[0] != '\0' ? describe : list;
+    if (gateway_users_describe(r->server->gateway, &r->pass.login, &q->user))
+        http_call_start(r, &q->call);
+    else if (http_check_role(r, SHERD_ROLE_READER))
+        http_fail_outcome(r, SHERD_DENIED);
+}
+
+const struct http_handler http_get_namespaces = {.state_size = sizeof(struct question), .run = run};

@@ -5,8 +5,7 @@
 #include <jansson.h>
 #include <sherd/sherd.h>
 
-/* It blocks. An empty name stands for the list of all namespaces. With OK it sets *out, which is
- * NULL if there was no memory. */
+/* It blocks. With OK it sets *out, which is NULL if there was no memory. */
 enum sherd_outcome http_namespace_describe(struct sherd_client *client, const char *name,
                                            json_t **out);
 

@@ -60,7 +60,7 @@ def validate(value, schema):
 
 def find_operation(method, target):
     for path, item in PATHS.items():
-        pattern = path.replace("{ns}", "[^/]*").replace("{key}", ".*").replace("{name}", ".*")
+        pattern = re.sub("{(key|name)}", ".*", re.sub("{(ns|id)}", "[^/]*", path))
         if re.fullmatch(pattern, target.split("?")[0]):
             return item.get(method.lower())
     return None
