@@ -59,7 +59,7 @@ static const struct route {
     {"GET",    NAMESPACE "/rules",      "",                    &http_get_namespaces,
      SCOPE_KEYS, SHERD_ROLE_READER, "get_rules"},
     {"GET",    "/v1/namespaces",        "",                    &http_get_namespaces,
-     SCOPE_ROLE, SHERD_ROLE_ADMIN, "get_namespaces"},
+     SCOPE_ROLE, SHERD_ROLE_READER, "get_namespaces"},
     {"GET",    "/cache",                "key transaction_id",  &http_cache_get,
      SCOPE_KEYS, SHERD_ROLE_READER, "cache_get"},
     {"POST",   "/cache",                "transaction_id",      &http_cache_set,

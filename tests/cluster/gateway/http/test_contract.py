@@ -47,5 +47,6 @@ class Contract(Case):
 
     def test_each_operation_was_checked(self):
         described = [operation["operationId"] for item in PATHS.values()
-                     for method, operation in item.items() if method != "parameters"]
+                     for method, operation in item.items() if method != "parameters"
+                     and "control" not in operation.get("tags", ())]  # gateway_control checks those
         self.assertCountEqual(described, succeeded)

@@ -16,6 +16,7 @@ ANYBODY = None
 # For each operation: the method, the target, the body, and who may. KEY stands for a key, and ID
 # for an open transaction of the same user. The tenant may wherever KEY is one of its own.
 ITEM = {"key": "KEY", "value": "v"}
+NO_NODE = "/v1/nodes/9/"  # whoever may use these routes gets as far as 400 or 404
 TABLE = {
     "getValue": [("GET", KEYS + "KEY", None, READERS)],
     "headValue": [("HEAD", KEYS + "KEY", None, READERS)],
@@ -44,7 +45,7 @@ TABLE = {
         ("POST", "/transaction/rollback?transaction_id=ID", None, READERS | TENANT)],
     "refresh": [("POST", "/v1/namespaces/fetched/refresh/page", None, WRITERS)],
     "getRules": [("GET", NS + "/rules", None, READERS | TENANT)],
-    "getNamespaces": [("GET", "/v1/namespaces", None, ADMINS)],
+    "getNamespaces": [("GET", "/v1/namespaces", None, USERS)],
     "getStats": [("GET", "/stats", None, USERS)],
     "getNodes": [("GET", "/nodes", None, ADMINS)],
     "getStatus": [("GET", "/v1/status", None, USERS)],
@@ -60,6 +61,17 @@ TABLE = {
     "createPool": [("PUT", "/pools/a", {"nodes": "0"}, ADMINS)],
     "setPool": [("PATCH", "/pools/default", {"policy": "rendezvous"}, ADMINS)],
     "removePool": [("DELETE", "/pools/a", None, ADMINS)],
+    "getSession": [("GET", "/v1/session", None, USERS)],
+    "createNamespace": [("PUT", "/v1/namespaces/a", {"kind": "cache"}, ADMINS)],
+    "setNamespace": [("PATCH", "/v1/namespaces/a", {"quota": "1GiB"}, ADMINS)],
+    "dropNamespace": [("DELETE", "/v1/namespaces/a", None, ADMINS)],
+    "getSettings": [("GET", "/v1/settings", None, ADMINS)],
+    "setSetting": [("PUT", "/v1/settings/log_level", {"value": "info"}, ADMINS)],
+    "unsetSetting": [("DELETE", "/v1/settings/log_level", None, ADMINS)],
+    **{verb + "Node": [("POST", NO_NODE + verb, None, ADMINS)]
+       for verb in ("drain", "activate", "stop", "kill", "start")},
+    "pauseRebalance": [("POST", "/v1/rebalance/pause", None, ADMINS)],
+    "resumeRebalance": [("POST", "/v1/rebalance/resume", None, ADMINS)],
     "getHealth": [("GET", "/health", None, ANYBODY)],
     "getOpenApi": [("GET", "/openapi.json", None, ANYBODY)],
 }
@@ -130,7 +142,8 @@ class Rights(Case):
                 with self.subTest(row=row[:3], user=name):
                     may = row[3] is ANYBODY or name in row[3]
                     refusal = (403,) if name in USERS else (401,)
-                    self.attempt(row, "theirs/1", headers, (200, 204) if may else refusal)
+                    admitted = (400, 404) if NO_NODE in row[1] else (200, 204)
+                    self.attempt(row, "theirs/1", headers, admitted if may else refusal)
                     if name in TENANT and "KEY" in str(row):
                         self.attempt(row, "mine/1", headers, (200, 204))
         self.assertGreater(self.ok("GET", "/stats", None, self.admin).json["refusals"], 100)
