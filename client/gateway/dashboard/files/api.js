@@ -37,9 +37,9 @@ async function errorOf(response) {
 }
 
 // Returns the Response if its status is 2xx, and throws an ApiError otherwise.
-export async function request(method, path, { query, json, body, headers, signal } = {}) {
+export async function request(method, path, { query, json, body, headers, signal, timeoutMs } = {}) {
   const authorization = sessionStorage.getItem(SECRET);
-  const timeout = AbortSignal.timeout(TIMEOUT_MS);
+  const timeout = AbortSignal.timeout(timeoutMs ?? TIMEOUT_MS);
   let response;
   try {
     // The path is relative, so that a proxy may serve the gateway under a prefix.
