@@ -50,7 +50,7 @@ function drawFrame() {
       h("nav", { "aria-label": "Pages" }, PAGES.filter((entry) => !entry.under && mayOpen(entry))
         .map(({ name, title }) => h("a", { href: link(name), "data-page": name }, title))),
       h("div.row.account",
-        session.user && [h("span.user", session.user), badge(session.role)],
+        session.user && [h("span.user", session.user), session.role !== session.user && badge(session.role)],
         themeChooser(),
         session.user && h("button", { onclick: () => leave(signOut) }, "Sign out"))),
     main);
