@@ -3,7 +3,7 @@
 . tests/cluster/harness/lib.sh
 . tests/cluster/gateway/gateway.sh
 
-cluster_up --secure --nodes 4 --code 2+1 --zones 4
+cluster_up --store disk --secure --nodes 4 --code 2+1 --zones 4
 expect 0 sherd ns create hidden --code 2+2
 expect 0 sherd user add limited --role writer --ns default --out "$work/limited.key"
 expect 0 sherd user add tenant --role writer --prefix mine/ --out "$work/tenant.key"

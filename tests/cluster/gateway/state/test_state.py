@@ -26,7 +26,11 @@ class State(Case):
         return self.ok("GET", "/v1/" + path, None, user).json
 
     def wait_for_level(self, level):
-        self.wait_until(lambda: self.get("status")["verdict"]["level"] == level, 60)
+        try:
+            self.wait_until(lambda: self.get("status")["verdict"]["level"] == level, 60)
+        except AssertionError:
+            self.fail(f'not {level}: {self.get("status")["problems"]}, '
+                      f'and the command line says {printed("status")["problems"]}')
 
 
 class Healthy(State):
@@ -115,7 +119,7 @@ class Outage(State):
         sherd("cluster", "kill", "3")
         self.wait_for_level("needs_action")
         status = self.get("status")
-        self.assertIn("node 3", status["problems"][0])
+        self.assertRegex(str(status["problems"]), "node 3 [^ ]+ does not answer")
         self.assertTrue(status["next_steps"])
         self.assertEqual(self.get("top")["nodes"][3], {"id": 3, "state": "down"})
         self.assertFalse(self.get("du")["total"]["exact"])
