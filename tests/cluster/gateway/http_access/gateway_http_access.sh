@@ -19,7 +19,7 @@ expect 1 sherd user token nobody
 expect 2 sherd user token reader --ttl 0
 expect 6 env SHERD_JWT_SECRET=short "$sherd" user token reader
 
-gateway_up --http 127.0.0.1:0 --threads 2
+gateway_up --http 127.0.0.1:0 --threads 2 --admin-credential "$cluster/admin.key"
 export HTTP_GATEWAY="$gateway" HTTP_SHERD="$sherd" HTTP_CLUSTER="$cluster" HTTP_WORK="$work"
 export PYTHONPATH="$PWD/tests/cluster/gateway/http"
 cd tests/cluster/gateway/http_access || exit 2
