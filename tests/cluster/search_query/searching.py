@@ -65,7 +65,8 @@ class SearchCase(Case):
         self.wait_until(lambda: self.found(q, **more) == sorted(keys)
                         and not self.page(q, **more)["building"], 60)
 
-    def cli(self, code, *arguments, url=f"http://127.0.0.1:{PORT}", credential=CLUSTER / "admin.key"):
+    def cli(self, code, *arguments, url=f"http://127.0.0.1:{PORT}",
+            credential=CLUSTER / "admin.key"):
         command = [os.environ["HTTP_SHERD"], "search", "-n", self.ns, "--url", url, *arguments]
         environment = {name: value for name, value in os.environ.items() if name != "SHERD_CONF"}
         done = subprocess.run(command + (["--credential", credential] if credential else []),

@@ -38,13 +38,16 @@ class Queries(SearchCase):
         self.assertEqual(scores, sorted(scores, reverse=True))
         self.assertEqual(values[whole[0]["key"]], "pear ")
         first = json.loads(self.cli(0, "pear", "--json", "--limit", "130").stdout)
-        rest = json.loads(self.cli(0, "pear", "--json", "--limit", "999", "--cursor", first["cursor"]).stdout)
-        self.assertEqual((first["hits"], rest["hits"], rest["cursor"]), (whole[:130], whole[130:], None))
+        done = self.cli(0, "pear", "--json", "--limit", "999", "--cursor", first["cursor"])
+        rest = json.loads(done.stdout)
+        self.assertEqual((first["hits"], rest["hits"], rest["cursor"]),
+                         (whole[:130], whole[130:], None))
 
     def test_mistakes_are_named(self):
         self.wait_for("x", [])
         for q, cause in {"": "1 to 1024 bytes", "a" * 1025: "1 to 1024 bytes", '"red': "quotation",
-                         "red AND": "after it", "(red": "parenthesis", "*": "*", b"\xff": "UTF-8"}.items():
+                         "red AND": "after it", "(red": "parenthesis", "*": "*",
+                         b"\xff": "UTF-8"}.items():
             self.assert_error(self.ask(q), 400, "BAD_QUERY", cause)
         for cursor in ("?", "x", "s.s", "abc", "a" * 500):
             self.assert_error(self.ask("red", cursor=cursor), 400, "BAD_CURSOR")
@@ -108,7 +111,8 @@ class Users(SearchCase):
         self.assert_error(self.ask("lime", user=tenant, prefix="theirs/"), 403, "DENIED")
         self.assert_error(self.ask("lime", user=other), 403, "DENIED")
         self.assert_error(self.ask("lime", user={}), 401, "UNAUTHORIZED")
-        self.assertEqual(self.cli(0, "lime", credential=path).stdout, "mine/1\tlime and more words\n")
+        self.assertEqual(self.cli(0, "lime", credential=path).stdout,
+                         "mine/1\tlime and more words\n")
         for credential, cause in ((other_path, "lacks the role"), (None, "--credential")):
             reply = json.loads(self.cli(3, "lime", "--json", credential=credential).stdout)
             self.assertEqual(reply["outcome"], "DENIED")

@@ -10,7 +10,8 @@ from api import call
 from people import CLUSTER, WORK
 from searching import ADMIN, SearchCase, add_user, keys_of
 
-VALUES = {f"{'mine' if i % 4 == 0 else 'theirs'}/{i}": "kiwi " + "filler " * (i % 9) for i in range(120)}
+VALUES = {f"{'mine' if i % 4 == 0 else 'theirs'}/{i}": "kiwi " + "filler " * (i % 9)
+          for i in range(120)}
 
 
 def local(port, scheme="http"):
@@ -29,7 +30,8 @@ class Shares(SearchCase):
         first, second, process = self.start_pair()
         self.put_all(VALUES)
         self.wait_for("kiwi", VALUES, port=first)
-        own, theirs = self.found("kiwi", port=first, share="1/2"), self.found("kiwi", port=second, share="2/2")
+        own = self.found("kiwi", port=first, share="1/2")
+        theirs = self.found("kiwi", port=second, share="2/2")
         self.assertTrue(own and theirs)
         self.assertCountEqual(own + theirs, VALUES)
         whole = self.hits("kiwi", port=first)
@@ -39,6 +41,7 @@ class Shares(SearchCase):
         self.assertEqual(self.page("kiwi", port=first)["missing_shares"], [])
         self.assertEqual(self.page("kiwi", port=second)["missing_shares"], [1])  # it has no peers
         self.assert_error(self.ask("kiwi", port=first, cursor="s.abc"), 400, "BAD_CURSOR")
+        self.assert_error(self.ask("(kiwi", port=first), 400, "BAD_QUERY", "parenthesis")
 
         _, tenant = add_user("sharer", "--role", "reader", "--ns", self.ns, "--prefix", "mine/")
         self.assertEqual(self.found("kiwi", port=first, user=tenant),
@@ -96,22 +99,26 @@ class Shares(SearchCase):
 
     def test_tls(self):
         certificate, key = WORK / "gateway.crt", WORK / "gateway.pem"
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-                        "-nodes", "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1",
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-nodes", "-subj", "/CN=test",
+                        "-pkeyopt", "ec_paramgen_curve:P-256",
+                        "-addext", "subjectAltName=IP:127.0.0.1",
                         "-keyout", key, "-out", certificate], check=True, capture_output=True)
         self.put_all(VALUES)
         first, _, _ = self.start_pair("--tls-cert-path", certificate, "--tls-key-path", key,
                                       "--search-ca", certificate, scheme="https")
         url = local(first, "https")
-        done = self.cli(0, "kiwi", "--ca", certificate, "--limit", "999", "--timeout", "60s", url=url)
+        done = self.cli(0, "kiwi", "--ca", certificate, "--limit", "999", "--timeout", "60s",
+                        url=url)
         self.assertEqual(len(done.stdout.splitlines()), len(VALUES))
         self.assertIn("certificate", self.cli(6, "kiwi", url=url).stderr)
 
     def test_bad_lists_of_peers(self):
         good = "http://localhost"
         for peers, cause in {good: "each share", f"{good},{good},{good}": "more URLs",
-                             f"{good},localhost": "such as", f"{good},http://0.0.0.0": "https"}.items():
-            done = subprocess.run([os.environ["HTTP_GATEWAY"], "--dir", CLUSTER, "--http", "127.0.0.1:0",
+                             f"{good},localhost": "such as",
+                             f"{good},http://0.0.0.0": "https"}.items():
+            done = subprocess.run([os.environ["HTTP_GATEWAY"], "--dir", CLUSTER,
+                                   "--http", "127.0.0.1:0",
                                    "--search-share", "1/2", "--search-peers", peers],
                                   capture_output=True, text=True, check=False, timeout=30)
             self.assertEqual(done.returncode, 2)

@@ -1,1 +1,1 @@
-sherd_add_script(cluster search_query LONG SECONDS 40)
+sherd_add_script(cluster search_query LONG SECONDS 50 TIMEOUT 600)

@@ -15,7 +15,6 @@ enum {
     REPLY_BYTES_MAX = 2 << 20,
     URL_SIZE = 512,
     STATUS_OK = 200,
-    STATUS_BAD_REQUEST = 400,
 };
 
 bool http_share_is_position(struct sherd_bytes text)
@@ -239,8 +238,9 @@ static void read_reply(struct sherd_bytes body, long status, struct http_share_a
         return;
     }
     json_unpack(json, "{s{ssss}}", "error", "code", &code, "message", &message);
-    if (status == STATUS_BAD_REQUEST && strcmp(code, "BAD_CURSOR") == 0)
-        out->status = SEARCH_BAD_POSITION;
+    if (strcmp(code, "BAD_QUERY") == 0) out->status = SEARCH_BAD_QUERY;
+    if (strcmp(code, "BAD_CURSOR") == 0) out->status = SEARCH_BAD_POSITION;
+    if (strcmp(code, "SEARCH_OFF") == 0) out->status = SEARCH_OFF;
     strlcpy(out->message, message, sizeof(out->message));
     json_decref(json);
 }
