@@ -33,6 +33,9 @@ These options may stand before or after the command. All words after *--* are op
 *SHERD_CONF*, *SHERD_CREDENTIAL*
 	The defaults of *--conf* and *--credential*.
 
+*SHERD_GATEWAY_URL*
+	The default of *--url*, the gateway that *sherd search* asks.
+
 *SHERD_SERVER*, *SHERD_GATEWAY*
 	The programs that a local cluster runs.
 
