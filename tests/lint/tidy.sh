@@ -28,8 +28,12 @@ report_findings() {
     END { exit failed }' $unlinted -
 }
 
+# Fewer page faults: malloc takes huge pages, and keeps them.
+export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=0x1000000
+
 # It only computes, so it gives way to the tests with deadlines that run beside it.
-printf '%s\n' "$@" | nice -n 19 xargs -n 1 -P "${JOBS:-$(nproc)}" clang-tidy --quiet \
-    -p "${SHERD_BUILD:-build/dev}" --header-filter='.*' --warnings-as-errors='-*' \
+tests/lint/tidy_jobs.py "${SHERD_BUILD:-build/dev}" "$@" |
+    nice -n 19 xargs -r -L 1 -P "${JOBS:-$(nproc)}" clang-tidy --quiet \
+    --header-filter='.*' --warnings-as-errors='-*' \
     --extra-arg=-Xclang --extra-arg=-analyzer-config --extra-arg=-Xclang \
     --extra-arg=max-nodes=$steps --extra-arg=-fno-caret-diagnostics | report_findings
