@@ -1,16 +1,19 @@
-set(upkeep unit/server/service/upkeep.c unit/server/service/rig.c)
+sherd_add_support(sherd_upkeep_rig unit/server/service/upkeep.c
+  LINKS sherd_server_core sherd_client_core PkgConfig::CMOCKA)
+sherd_add_support(sherd_service_rig unit/server/service/rig.c
+  LINKS sherd_server_core PkgConfig::CMOCKA)
+set(upkeep sherd_upkeep_rig sherd_service_rig)
 sherd_add_test(unit credit LINKS sherd_server_core)
 sherd_add_test(unit sessions LINKS sherd_server_core)
 sherd_add_test(unit node_state LINKS sherd_server_core)
 sherd_add_test(unit service SOURCES unit/server/service/last_store.c
   LINKS sherd_server_core sherd_client_core -Wl,--wrap=sherd_store_memory_open LABELS tsan)
 foreach(name IN ITEMS upkeep pressure pages unread expired busy reserve expect skew hidden)
-  sherd_add_test(unit ${name} SOURCES ${upkeep} LINKS sherd_server_core sherd_client_core)
+  sherd_add_test(unit ${name} LINKS ${upkeep})
 endforeach()
-sherd_add_test(unit scrub SOURCES ${upkeep}
-  LINKS sherd_server_core sherd_client_core -Wl,--wrap=sherd_clock_now_us)
-sherd_add_test(unit crc SOURCES ${upkeep} LINKS sherd_server_core sherd_client_core)
-sherd_add_test(unit unreadable SOURCES ${upkeep} LINKS sherd_server_core sherd_client_core
+sherd_add_test(unit scrub LINKS ${upkeep} -Wl,--wrap=sherd_clock_now_us)
+sherd_add_test(unit crc LINKS ${upkeep})
+sherd_add_test(unit unreadable LINKS ${upkeep}
   -Wl,--wrap=preadv,--wrap=sherd_router_add_answer)
 sherd_add_test(unit prefault LINKS sherd_server_core)
 sherd_add_test(unit throttle LINKS sherd_server_core)
@@ -18,7 +21,7 @@ sherd_add_test(unit evict LINKS sherd_server_core)
 sherd_add_test(unit changes LINKS sherd_server_core)
 sherd_add_test(unit group_commit SOURCES unit/server/service/last_store.c LINKS sherd_server_core
   -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_router_receive,--wrap=sherd_store_memory_open)
-sherd_add_test(unit notes SOURCES unit/server/service/rig.c LINKS sherd_fake_map PkgConfig::LMDB)
+sherd_add_test(unit notes LINKS sherd_service_rig sherd_fake_map PkgConfig::LMDB)
 foreach(name chunks compare heartbeat keeper_audit pass sealed sightings)
   sherd_add_test(unit ${name} LINKS sherd_fake_engine)
 endforeach()

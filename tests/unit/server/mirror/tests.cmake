@@ -1,2 +1,1 @@
-sherd_add_test(unit mirror SOURCES unit/server/service/rig.c
-  LINKS sherd_server_core sherd_client_core)
+sherd_add_test(unit mirror LINKS sherd_service_rig sherd_client_core)
