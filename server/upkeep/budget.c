@@ -17,7 +17,8 @@ enum {
     OTHER_SHARDS = 8,  /* so many large shards may be on their way in or being repaired */
     SHARDS_SHARE = 4,  /* of the room for records, at most, for those */
     DEFAULT_SHARE = 4, /* three quarters of what there is */
-    STACKS_AND_CODE_BYTES = 64 << 20,        /* addresses that these take, and hardly use */
+    /* Addresses that code, stacks and the tables for the largest cluster take, and hardly use. */
+    FIXED_BYTES = 192 << 20,
     TIGHT_BYTES = 4 * SHERD_VALUE_BYTES_MAX, /* what one more repair may take */
     /* Six times SHERD_PACE_BYTES: a stuck job counts for a sixth of its 3 s. A sweep may have
      * longer, but not one that is known to lack nodes. */
@@ -41,7 +42,7 @@ static uint64_t limit_of_addresses(void)
     struct rlimit limit;
 
     if (getrlimit(RLIMIT_AS, &limit) < 0) return UINT64_MAX;
-    return limit.rlim_cur - MIN(limit.rlim_cur / 2, STACKS_AND_CODE_BYTES);
+    return limit.rlim_cur - MIN(limit.rlim_cur / 8 * 7, FIXED_BYTES);
 }
 
 static uint64_t default_memory(void)

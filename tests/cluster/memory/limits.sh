@@ -13,7 +13,7 @@ export SHERD_SERVER="$work/limited"
 cat >"$SHERD_SERVER" <<END
 #!/bin/sh
 sed -i /^max_memory/d "\$2" # --config FILE
-exec prlimit --as=$((160 << 20)) --stack=$((8 << 20)) "$server" "\$@"
+exec prlimit --as=$((288 << 20)) --stack=$((8 << 20)) "$server" "\$@"
 END
 chmod +x "$SHERD_SERVER"
 
