@@ -29,14 +29,15 @@ static void hear_serials(struct sherd_metadata *m)
 {
     struct sherd_signals *p = m->signals;
     struct sherd_serial *serial = &m->serial;
+    bool is_confirmed = atomic_load(&p->is_confirmed);
 
-    if (atomic_load(&p->is_confirmed)) serial->is_unconfirmed = false;
     if (atomic_load(&p->serial_missed) != 0) {
         uint64_t missed = atomic_exchange(&p->serial_missed, 0);
 
         sherd_serial_hear(serial, MAX(missed, serial->own + 1));
     }
     sherd_serial_hear(serial, atomic_load(&p->serial_heard));
+    if (is_confirmed && !sherd_serial_is_refused(serial)) serial->is_unconfirmed = false;
     if (atomic_load(&p->is_serial_wanted) && atomic_exchange(&p->is_serial_wanted, false))
         serial->has_changes = true;
 }

@@ -113,6 +113,8 @@ bool sherd_confirmation_turn(struct sherd_confirmation *c, const struct sherd_se
         return c->is_confirmed;
     for (uint16_t node = 0; node < sealed->map->node_count; node++)
         if (node != t->self) tell(c, sealed, t, node);
+    /* An old copy remains for a moment as a witness; the answer that exposed it may confirm it. */
+    if (atomic_load(&c->signals->failure) < 0) return c->is_confirmed = false;
     if (c->is_confirmed) return true;
     c->is_confirmed = may_serve(c, sealed, t);
     if (c->is_confirmed) {

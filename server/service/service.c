@@ -767,6 +767,20 @@ static void await_messages(struct sherd_service *s, int wait_ms)
     }
 }
 
+/* The node that has exposed this store as an old copy may itself have just started, and need this
+ * one as a witness (confirmation.h). So a store that was never confirmed goes on as it was for as
+ * long as that node waits for an answer: it serves no keys, and nothing can confirm it any more. */
+static void remain_as_witness(struct sherd_service *s, const atomic_bool *stop)
+{
+    enum { WITNESS_MS = 3000 };
+    uint64_t until_ms = sherd_clock_now_us() / 1000 + WITNESS_MS;
+
+    if (!s->node.metadata.serial.is_unconfirmed) return;
+    atomic_store(&s->signals->failure, -EPERM);
+    while (!*stop && turn(s) >= 0 && s->node.clock.now_ms < until_ms)
+        await_messages(s, SHERD_TICK_MS);
+}
+
 int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
 {
     uint64_t drain_until_ms = 0;
@@ -775,6 +789,7 @@ int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
     for (;;) {
         int rc = sherd_rollback_check(&s->node.metadata, s->conf->state_dir);
 
+        if (rc == -EPERM) remain_as_witness(s, stop);
         if (rc >= 0) rc = atomic_load(&s->signals->failure);
         if (rc < 0) return rc;
         served = turn(s);

@@ -70,3 +70,6 @@ echo '== node 2 has kept the newer generation on its disk'
 node start 2
 file_says "$cluster/node-1.log" 'is an old copy'
 reads cherry
+
+echo '== the old copy ends after it has been a witness for node 2'
+while "$sherd" cluster list --dir "$cluster" | awk '$2 == 1' | grep -q ' pid '; do sleep 0.1; done

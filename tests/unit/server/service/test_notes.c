@@ -496,7 +496,9 @@ static void a_copy_does_not_catch_up_by_running(void **state)
     again(LIFE + 1);
     assert_int_equal(serial_after(10000, 0), 1);
     signals.serial_heard = 2;
+    signals.is_confirmed = true; /* by the same answer */
     assert_int_equal(sherd_rollback_check(&s->node.metadata, conf.state_dir), -EPERM);
+    assert_true(s->node.metadata.serial.is_unconfirmed);
     end();
     assert_int_equal(begin(LIFE + 1), -EPERM);
 }
