@@ -8,14 +8,9 @@
 #include "client/base/conf_settings.h"
 #include "client/cli/admin/health.h"
 #include "client/cli/commands.h"
+#include "client/report/settings.h"
 
 enum { WHY_SIZE = 512, ASK_TIMEOUT_MS = 2000 };
-
-/* What the nodes report. Nodes that agree on a setting's value and source share a row. */
-struct listing {
-    json_t *rows;        /* objects with name, value, text, source and nodes */
-    json_t *unreachable; /* numbers of nodes */
-};
 
 static const struct sherd_bytes nothing = {"", 0};
 
@@ -27,55 +22,6 @@ static uint16_t node_of(const struct cli *cli)
 
 /* ---- Asking the nodes ---- */
 
-static const char *text_at(const json_t *row, const char *key)
-{
-    const char *text = json_string_value(json_object_get(row, key));
-
-    return text != NULL ? text : "";
-}
-
-static void add_to_rows(json_t *rows, const char *name, const json_t *setting, uint16_t node)
-{
-    const char *text = text_at(setting, "text"), *source = text_at(setting, "source");
-    json_t *row;
-    size_t i;
-
-    json_array_foreach(rows, i, row)
-    {
-        if (strcmp(text_at(row, "name"), name) != 0 || strcmp(text_at(row, "text"), text) != 0 ||
-            strcmp(text_at(row, "source"), source) != 0)
-            continue;
-        json_array_append_new(json_object_get(row, "nodes"), json_integer(node));
-        return;
-    }
-    json_array_append_new(rows, json_pack("{s:s,s:I,s:s,s:s,s:[i]}", "name", name, "value",
-                                          (json_int_t)report_stats_number(setting, NULL, "value"),
-                                          "text", text, "source", source, "nodes", (int)node));
-}
-
-/* `only` is the name of one setting, or NULL. A server of another cluster counts as unreachable. */
-static void fill(struct listing *out, const struct report_health *health, uint16_t wanted,
-                 const char *only)
-{
-    const char *name;
-
-    for (size_t i = 0; (name = sherd_config_name(i)) != NULL; i++) {
-        if (only != NULL && !sherd_setting_is_named(name, only)) continue;
-        json_array_clear(out->unreachable);
-        for (uint16_t node = 0; node < health->count; node++) {
-            if (health->nodes[node].is_removed) continue;
-            const json_t *setting =
-                json_object_get(json_object_get(health->nodes[node].stats, "settings"), name);
-
-            if (wanted != SHERD_CONFIG_CLUSTER && node != wanted) continue;
-            if (setting != NULL)
-                add_to_rows(out->rows, name, setting, node);
-            else
-                json_array_append_new(out->unreachable, json_integer(node));
-        }
-    }
-}
-
 static int fail_node(const struct cli *cli)
 {
     return cli_fail(cli, CLI_USAGE, "there is no node %u; 'sherd status' lists the nodes",
@@ -83,7 +29,7 @@ static int fail_node(const struct cli *cli)
 }
 
 /* It has a session of its own, whose short timeout is all that a node that is down costs. */
-static int ask_nodes(const struct cli *cli, const char *only, struct listing *out)
+static int ask_nodes(const struct cli *cli, const char *only, json_t **out)
 {
     struct cli_session session;
     struct report_health health = {0};
@@ -104,7 +50,7 @@ static int ask_nodes(const struct cli *cli, const char *only, struct listing *ou
         code = fail_node(cli);
     else
         code = cli_health_ask(cli, &session, &health);
-    if (code == 0) fill(out, &health, node_of(cli), only);
+    if (code == 0) *out = report_settings_json(&health, node_of(cli), only);
     report_health_fini(&health);
     cli_session_close(&session);
     return code;
@@ -129,17 +75,21 @@ static void print_nodes(const json_t *nodes)
     putchar('\n');
 }
 
-static int print_listing(const struct cli *cli, const struct listing *listing)
+static const char *text_at(const json_t *row, const char *key)
 {
-    const json_t *row;
+    return json_string_value(json_object_get(row, key));
+}
+
+static int print_listing(const struct cli *cli, json_t *listing)
+{
+    const json_t *rows = json_object_get(listing, "settings"), *row;
+    const json_t *unreachable = json_object_get(listing, "unreachable");
     size_t i;
 
-    if (cli->options.json)
-        return cli_print_json(
-            json_pack("{s:O,s:O}", "settings", listing->rows, "unreachable", listing->unreachable));
-    if (json_array_size(listing->rows) > 0)
+    if (cli->options.json) return cli_print_json(json_incref(listing));
+    if (json_array_size(rows) > 0)
         printf("%-20s %-10s %-8s %s\n", "setting", "value", "source", "nodes");
-    json_array_foreach(listing->rows, i, row)
+    json_array_foreach(rows, i, row)
     {
         char text[CLI_SHOWN_SIZE], source[CLI_SHOWN_SIZE];
         const char *value = text_at(row, "text"), *from = text_at(row, "source");
@@ -149,9 +99,9 @@ static int print_listing(const struct cli *cli, const struct listing *listing)
                cli_show(source, (struct sherd_bytes){from, strlen(from)}, SHERD_SETTING_TEXT_SIZE));
         print_nodes(json_object_get(row, "nodes"));
     }
-    if (json_array_size(listing->unreachable) > 0) {
+    if (json_array_size(unreachable) > 0) {
         printf("nodes that do not answer: ");
-        print_nodes(listing->unreachable);
+        print_nodes(unreachable);
     }
     return CLI_OK;
 }
@@ -159,16 +109,16 @@ static int print_listing(const struct cli *cli, const struct listing *listing)
 /* A change has succeeded even if no node answers now. */
 static int show(const struct cli *cli, const char *only)
 {
-    struct listing listing = {json_array(), json_array()};
-    int code = listing.rows != NULL && listing.unreachable != NULL ? ask_nodes(cli, only, &listing)
-                                                                   : cli_fail_errno(cli, -ENOMEM);
+    json_t *listing = NULL;
+    int code = ask_nodes(cli, only, &listing);
 
-    if (code == 0 && json_array_size(listing.rows) == 0 && cli->command->only_reads)
+    if (code != 0) return code;
+    if (listing == NULL) return cli_fail_errno(cli, -ENOMEM);
+    if (json_array_size(json_object_get(listing, "settings")) == 0 && cli->command->only_reads)
         code = cli_fail_outcome(cli, nothing, SHERD_NO_QUORUM);
-    else if (code == 0)
-        code = print_listing(cli, &listing);
-    json_decref(listing.rows);
-    json_decref(listing.unreachable);
+    else
+        code = print_listing(cli, listing);
+    json_decref(listing);
     return code;
 }
 
@@ -184,20 +134,10 @@ static int check(const struct cli *cli, uint16_t node, const char *value)
 
 static int fail_change(const struct cli *cli, enum sherd_outcome outcome)
 {
-    switch (outcome) {
-    case SHERD_NOT_FOUND: return fail_node(cli);
-    case SHERD_BAD_ARGUMENT:
-        return cli_report(cli, outcome, NULL, "the cluster has too few nodes for so many copies");
-    case SHERD_UNCERTAIN:
-        return cli_report(cli, outcome, NULL,
-                          "it may still take effect; 'sherd config list' shows it");
-    case SHERD_NO_QUORUM:
-    case SHERD_TIMEOUT:
-        return cli_report(cli, outcome, NULL,
-                          "nothing changed: the keeper does not answer, or is not ready; see "
-                          "'sherd status'");
-    default: return cli_fail_outcome(cli, nothing, outcome);
-    }
+    const char *why = report_settings_refusal(outcome);
+
+    if (outcome == SHERD_NOT_FOUND) return fail_node(cli);
+    return why ? cli_report(cli, outcome, NULL, why) : cli_fail_outcome(cli, nothing, outcome);
 }
 
 static int run_change(struct cli *cli)

@@ -8,6 +8,7 @@
 #include "client/cli/bar.h"
 #include "client/cli/commands.h"
 #include "client/cli/control/change.h"
+#include "client/report/member.h"
 #include "coord/base/limits.h"
 
 enum {
@@ -17,20 +18,6 @@ enum {
 };
 
 static const struct sherd_bytes no_subject = {"", 0};
-
-static const char *state_of(const struct sherd_member_info *info)
-{
-    if (info->state == SHERD_MEMBER_REMOVED) return "removed";
-    if (info->state == SHERD_MEMBER_DRAINING) return info->slots > 0 ? "draining" : "drained";
-    return info->has_started ? "active" : "new";
-}
-
-static json_t *json_of(uint16_t node, const struct sherd_member_info *info)
-{
-    return json_pack("{s:i, s:o, s:o, s:i, s:s, s:I}", "node", (int)node, "endpoint",
-                     cli_json_text(info->endpoint), "zone", cli_json_text(info->zone), "weight",
-                     (int)info->weight, "state", state_of(info), "slots", (json_int_t)info->slots);
-}
 
 static int await_map(const struct cli *cli, struct cli_session *s)
 {
@@ -89,7 +76,7 @@ static int list(const struct cli *cli, struct cli_session *s)
     for (uint16_t i = 0; sherd_member_describe(s->client, i, &info); i++) {
         if (info.state == SHERD_MEMBER_REMOVED) continue;
 
-        json_t *row = json_of(i, &info);
+        json_t *row = report_member_json(i, &info);
         json_object_set_new(row, "up", json_boolean(i < health.count && health.nodes[i].stats));
         json_array_append_new(rows, row);
     }
@@ -135,8 +122,8 @@ static int print_node(const struct cli *cli, const struct cli_session *s, uint16
     struct sherd_member_info info = {0};
 
     sherd_member_describe(s->client, node, &info);
-    if (cli->options.json) return cli_print_json(json_of(node, &info));
-    printf("node %u is %s: %s", node, state_of(&info), info.endpoint);
+    if (cli->options.json) return cli_print_json(report_member_json(node, &info));
+    printf("node %u is %s: %s", node, report_member_state(&info), info.endpoint);
     if (info.state != SHERD_MEMBER_REMOVED)
         printf(", %s%s, weight %u, %u slots", info.zone[0] ? "zone " : "no zone", info.zone,
                info.weight, info.slots);
