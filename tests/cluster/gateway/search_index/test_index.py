@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import re
+import resource
 import signal
 import subprocess
 import time
@@ -42,7 +43,10 @@ class IndexTest(unittest.TestCase):
         options += ("--metrics-port", os.environ["METRICS_PORT"])
         options += ("--search-dir", self.folder) if has_folder else ()
         self.gateway = subprocess.Popen(
-            [*COMMAND, *options], stdout=subprocess.PIPE, env=dict(os.environ, TMPDIR=WORK)
+            [*COMMAND, *options],
+            stdout=subprocess.PIPE,
+            env=dict(os.environ, TMPDIR=WORK),
+            restore_signals=False,  # SIGXFSZ stays ignored, for the test of a full disk
         )
         address = self.gateway.stdout.readline().split()[1].decode()
         self.url = f"http://{address}/v1/namespaces/{self.ns}"
@@ -163,6 +167,17 @@ class IndexTest(unittest.TestCase):
         self.until(lambda: self.metric("current"), 1)
         self.put("late", b"new")
         self.until(lambda: self.find("new"), ["late"])
+
+    def test_it_fails_while_the_disk_is_full(self):
+        self.start()
+        self.fill(3)
+        limits = resource.prlimit(self.gateway.pid, resource.RLIMIT_FSIZE)
+        resource.prlimit(self.gateway.pid, resource.RLIMIT_FSIZE, (1, limits[1]))
+        self.put("late", b"new")
+        self.until(lambda: self.find("new") in range(500, 600), True)
+        resource.prlimit(self.gateway.pid, resource.RLIMIT_FSIZE, limits)
+        self.until(lambda: self.find("new"), ["late"])
+        self.assertEqual(len(self.find("old")), 3)
 
     def test_its_settings(self):
         self.start()
