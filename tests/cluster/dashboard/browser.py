@@ -31,7 +31,7 @@ TRANSIENT = (exceptions.StaleElementReferenceException, exceptions.ElementNotInt
 def sherd(*words, input=None):
     """Runs a command as the administrator, and returns what it printed."""
     return subprocess.run([os.environ["DASHBOARD_SHERD"], *map(str, words)], input=input,
-                          stdout=subprocess.PIPE, check=True).stdout
+                          stdout=subprocess.PIPE, check=True, timeout=120).stdout
 
 
 def local_cluster(*words):

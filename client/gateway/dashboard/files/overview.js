@@ -40,9 +40,9 @@ function record(session, top, du) {
   return kept;
 }
 
-// The gateway's texts put commands in backticks.
+// The gateway's texts put commands in single quotes.
 function prose(text) {
-  return sentence(text).split("`").map((part, i) => (i % 2 ? h("code", part) : part));
+  return sentence(text).split(/'(sherd [^']*)'/).map((part, i) => (i % 2 ? h("code", part) : part));
 }
 
 function list(title, texts) {
@@ -98,7 +98,9 @@ function busiestKinds(samples) {
   for (const { kind, per_second: rate } of samples.flatMap((sample) => sample.operations)) {
     if (rate > 0) sums.set(kind, (sums.get(kind) ?? 0) + rate);
   }
-  return [...sums.keys()].sort((a, b) => sums.get(b) - sums.get(a))
+  const least = Math.max(...sums.values()) / 50; // Less would only lie on the axis.
+  return [...sums.keys()].filter((kind) => sums.get(kind) >= least)
+    .sort((a, b) => sums.get(b) - sums.get(a))
     .slice(0, KIND_TONES.length).sort();
 }
 
@@ -119,12 +121,12 @@ function charts(samples) {
       ],
     }),
     chart(samples, {
-      title: "Latency, 99th percentile", format: micros, blank: "No operation has run yet.",
+      title: "Latency, 99th percentile", format: micros, blank: "No operations in this period.",
       series: kinds.map((kind, i) =>
         ({ name: kind, tone: KIND_TONES[i], value: (sample) => of(sample, kind)?.p99_us })),
     }),
     chart(samples, {
-      title: "Hit ratio", format: percent, top: 1, blank: "No key has been read yet.",
+      title: "Hit ratio", format: percent, top: 1, blank: "No reads in this period.",
       series: [{ name: "reads that found a value", tone: "info", value: (sample) => sample.hitRatio }],
     }),
     chart(samples, {
@@ -151,8 +153,7 @@ function repair({ recovery, cluster, damaged_shards: damaged }, { repairs }) {
   return progress("Repair", state,
     isRebuilding && bar(recovery.done / recovery.total, "Rebuilt"),
     facts([
-      isRebuilding && ["Rebuilt",
-        `${count(recovery.done)} of ${count(recovery.total)} partitions, ${bytes(recovery.bytes_done)}`],
+      isRebuilding && ["Rebuilt", `${percent(recovery.done / recovery.total)}, ${bytes(recovery.bytes_done)}`],
       ["Degraded partitions", degraded],
       cluster.lost > 0 && ["Lost partitions", count(cluster.lost)],
       damaged > 0 && ["Damaged shards", count(damaged)],
