@@ -37,8 +37,8 @@ static const char *const sql[STATEMENTS] = {
     [OLD] = "SELECT id FROM docs WHERE id <= ?1 ORDER BY id",
     [UNINDEX] = "INSERT INTO words(words, rowid, text) SELECT 'delete', id, text FROM gone",
     [FORGET] = "DELETE FROM gone",
-    [INDEX] = "INSERT INTO words(rowid, text) SELECT id, text FROM docs"
-              " WHERE id > ?1 AND text NOT NULL",
+    [INDEX] = ("INSERT INTO words(rowid, text) SELECT id, text FROM docs"
+               " WHERE id > ?1 AND text NOT NULL"),
 };
 
 struct search_index {
