@@ -1,5 +1,5 @@
 """The page of nodes."""
-# cluster: --secure --nodes 4 --code 2+1 --zones 2
+# cluster: --secure --nodes 4 --code 1+2 --zones 2
 import json
 
 from selenium.webdriver.common.keys import Keys
@@ -28,7 +28,7 @@ def member(node):
 def setUpModule():
     add_user("rita", "reader")
     for i in range(20):
-        sherd("set", f"key-{i}", input=b"x" * 50000)
+        sherd("set", f"key-{i}", "-", input=b"x" * 50000)
 
 
 class Nodes(Case):
@@ -39,7 +39,7 @@ class Nodes(Case):
     def test_shows_zones_and_load_and_filters(self):
         self.sign_in(address="nodes")
         zone = member(3)["zone"]
-        self.see("2 of 2 answering", f"section[data-key='{zone}']")
+        self.see("2 of 2 answer", f"section[data-key='{zone}']")
         self.see("shards", f"section[data-key='{zone}'] {tile(3)}")
         self.until(lambda: "–" not in self.text(tile(3)), "the rates")
         self.check_looks("nodes")
@@ -58,16 +58,12 @@ class Nodes(Case):
         self.find(tile(2, "up"))
         local_cluster("wipe", 2)
         self.find(tile(2, "down"))
-        self.see("1 of 2 answering")
+        self.see("1 of 2 answer")
         self.see("See the reasons")
         self.check_looks("nodes-down")
-
-        self.click("Stop node 1")
-        self.see("Not safe", "dialog")
-        self.see("Already down: node 2", "dialog")
-        self.assertFalse(self.named("Stop")[0].is_enabled())
-        self.check_looks("nodes-stop-unsafe")
-        self.click("Cancel")
+        self.click("1 down")
+        self.assertEqual([e.text for e in self.all(".node h3")], ["Node 2"])
+        self.click("4 nodes")
 
         sherd("config", "set", "recovery_rate", "16KiB")
         self.addCleanup(sherd, "config", "unset", "recovery_rate")
@@ -92,6 +88,23 @@ class Nodes(Case):
         self.assertEqual(self.driver.switch_to.active_element.text, "Start")
         self.driver.switch_to.active_element.send_keys(Keys.ENTER)
         self.find(tile(3, "up"))
+
+    def test_an_unsafe_stop_needs_the_name(self):
+        self.sign_in(address="nodes")
+        local_cluster("stop", 2)
+        self.find(tile(2, "down"))
+        self.click("Stop node 1")
+        self.see("Not safe", "dialog")
+        self.see("Already down: node 2", "dialog")
+        self.assertFalse(self.named("Stop")[0].is_enabled())
+        self.check_looks("nodes-stop-unsafe")
+        self.enter(how="kill", confirmation="node 1")
+        self.click("Stop")
+        self.find(tile(1, "down"))
+        self.gone("dialog, [aria-disabled]")
+        self.click("Start node 1")
+        self.click("Start node 2")
+        self.see("4 up")
 
     def test_drains_after_a_forecast(self):
         self.sign_in(address="nodes")

@@ -3,7 +3,7 @@
 import { call } from "./api.js";
 import { dialog } from "./dialog.js";
 import { h } from "./dom.js";
-import { bytes, count, sentence } from "./format.js";
+import { bytes, count, percent, sentence } from "./format.js";
 import { nodesText } from "./node_sets.js";
 import { badge, field, notice, table, toast } from "./ui.js";
 
@@ -19,7 +19,7 @@ function post(node, action) {
 }
 
 function fate(name, failing, partitions) {
-  return h("span", badge(...FATES[name]), failing > 0 && h("small", ` ${failing}/${partitions}`));
+  return h("span", badge(...FATES[name]), failing > 0 && h("small", ` ${percent(failing / partitions)} of keys`));
 }
 
 function outage(forecast) {
@@ -49,7 +49,7 @@ export async function stop(page, node) {
   const isDone = await dialog({
     title: `Stop node ${node.id}?`,
     body: [outage(forecast), field("How", h("select", { name: "how" },
-      h("option", { value: "stop" }, "Shut it down in order"),
+      h("option", { value: "stop" }, "Shut it down cleanly"),
       h("option", { value: "kill" }, "Kill it, as in a crash")))],
     action: "Stop",
     danger: true,

@@ -11,14 +11,15 @@ import { badge, bar, card, empty, failure, heading, link, notice } from "./ui.js
 const POLL_MS = 1500;
 const NEARLY_FULL = 0.8;
 
-// The tone and the meaning of each state but "up".
+// The tone and the meaning of each state.
 const STATES = {
+  up: ["good"],
   down: ["bad", "It does not answer."],
   starting: ["info", "It checks its store, or has no map yet."],
   unconfirmed: ["warn", "It waits for confirmation that its store is no old copy."],
   pending: ["warn", "It lacks shards, and its rebuild waits for other nodes or the keeper."],
   learning: ["info", "It receives shards from other nodes."],
-  rebuilding: ["info", "It is being rebuilt from other nodes."],
+  rebuilding: ["info", "It is being rebuilt."],
   sealing: ["info", "It waits for a new epoch."],
   unclean: ["info", "It waits for a scan."],
   repairing: ["info", "It repairs keys."],
@@ -53,8 +54,8 @@ function gauges(load) {
     gauge("CPU", cpu, percent(cpu)),
     space("Space", load.bytes, load.bytes_max),
     load.memory_tier_bytes > 0 && space("Memory", load.memory_tier_bytes, load.memory_tier_bytes_max),
-    Number.isFinite(load.repair_percent) &&
-      gauge("Rebuilt", load.repair_percent / 100, percent(load.repair_percent / 100), "good"),
+    (load.repair_percent ?? 100) < 100 &&
+      gauge("Repaired", load.repair_percent / 100, percent(load.repair_percent / 100), "good"),
     h("small", `${compact(load.requests_per_second)} requests/s · ${compact(load.keys)} shards`),
   ];
 }
@@ -62,7 +63,7 @@ function gauges(load) {
 function health({ healthy, verdict, recovery }) {
   const isRecovering = verdict.level === "recovering";
   if (healthy) return null;
-  return notice(isRecovering ? "info" : "warn", h("div.stack.tight",
+  return notice({ recovering: "info", needs_action: "warn" }[verdict.level] ?? "bad", h("div.stack.tight",
     h("p", h("strong", isRecovering ? "Recovering: " : "Not healthy: "), `${verdict.summary}. `,
       h("a", { href: link("overview") }, "See the reasons")),
     recovery.total > 0 && gauge("Rebuild", recovery.done / recovery.total,
@@ -70,9 +71,9 @@ function health({ healthy, verdict, recovery }) {
 }
 
 class NodesPage {
-  #zones = h("div.stack", { "data-key": "zones" });
+  #zones = h("div.zones", { "data-key": "zones" });
   #filter = h("input", {
-    type: "search", "aria-label": "Filter the nodes", placeholder: "Id, address, zone or state",
+    type: "search", "aria-label": "Filter the nodes", placeholder: "Filter",
     oninput: () => this.#drawZones(),
   });
   #underWay = new Set(); // the subjects of actions that have not ended
@@ -98,7 +99,23 @@ class NodesPage {
     this.#status = status;
     this.#loads = new Map(top?.nodes.map((load) => [load.id, load]));
     this.#drawZones();
-    return [h("div", health(status)), h("div", this.#moves(rebalance)), this.#zones];
+    return [h("div", health(status)), h("div", this.#moves(rebalance)), this.#census(), this.#zones];
+  }
+
+  // How many nodes are in each state. A click shows only those, so that one stands out among 64.
+  #census() {
+    const { nodes } = this.#status;
+    const choice = (text, filter, tone) => h("button.badge", {
+      class: tone,
+      onclick: () => {
+        this.#filter.value = filter;
+        this.#drawZones();
+      },
+    }, text);
+    return h("div.row.census", { role: "group", "aria-label": "Show nodes by state" },
+      choice(plural(nodes.length, "node"), ""),
+      [...Map.groupBy(nodes, stateOf)].sort(([a], [b]) => a.localeCompare(b))
+        .map(([state, members]) => choice(`${members.length} ${state}`, state, STATES[state]?.[0])));
   }
 
   // A button for `action`, of which one at a time runs for each subject. It is never disabled,
@@ -154,7 +171,7 @@ class NodesPage {
 
   #tile(node) {
     const state = stateOf(node);
-    const [tone, meaning] = STATES[state] ?? ["good"];
+    const [tone, meaning] = STATES[state] ?? [];
     const about = [node.endpoint.replace(/^tcp:\/\//, ""), plural(node.slots, "slot"),
       node.weight !== 1 && `weight ${node.weight}`];
     return h("li.node", { "data-key": node.id, "data-state": state, class: tone === "bad" && "failed" },
@@ -172,16 +189,17 @@ class NodesPage {
     return h("section.stack.tight", { "data-key": zone },
       h("div.row.apart",
         h("div.row", h("h2", zone || (hasZones ? "No zone" : "All nodes")),
-          h("span.muted", `${count(answering)} of ${count(nodes.length)} answering`)),
-        mayForecast && this.#button(`zone ${zone}`, "What if it fails?", `What if ${zone} fails?`,
+          h("span.muted", `${count(answering)} of ${count(nodes.length)} answer`)),
+        mayForecast && this.#button(`zone ${zone}`, "What if…", `What if ${zone} fails?`,
           () => forecastZone(this.#page, zone))),
       h("ul.nodes", shown.map((node) => this.#tile(node))));
   }
 
-  // A number names one node. Other text is looked for in the address, the zone and the state.
+  // An id or a state must match as a whole. Other text may be part of anything.
   #matches(node) {
     const wanted = this.#filter.value.trim().toLowerCase();
     if (/^\d{1,3}$/.test(wanted)) return node.id === Number(wanted);
+    if (Object.hasOwn(STATES, wanted)) return stateOf(node) === wanted;
     return [`node ${node.id}`, node.endpoint, node.zone, stateOf(node)]
       .some((text) => text.toLowerCase().includes(wanted));
   }

@@ -1,11 +1,12 @@
 // The pools: named sets of nodes, each with a placement policy.
 
+import { adminPage } from "./admin_page.js";
 import { call } from "./api.js";
 import { dialog } from "./dialog.js";
 import { h } from "./dom.js";
-import { count, plural, sentence } from "./format.js";
+import { count, plural } from "./format.js";
 import { byZone, ranges } from "./node_sets.js";
-import { badge, facts, field, heading, notice, table, toast } from "./ui.js";
+import { badge, facts, field, table, toast } from "./ui.js";
 
 const POLL_MS = 3000;
 const DEFAULT = "default";
@@ -58,7 +59,7 @@ async function create(nodes) {
     submit: (form) => {
       const name = form.get("name").trim();
       // A browser takes "." and ".." in a path for folders.
-      if (/^\.{0,2}$/.test(name)) throw new Error("the name needs a letter or a digit");
+      if (/^\.{0,2}$/.test(name)) throw new Error("the name must begin with a letter or a digit");
       return send("PUT", name, { nodes: chosenNodes(form), policy: form.get("policy") });
     },
   });
@@ -118,12 +119,7 @@ function poolCard(pool, actions) {
 }
 
 export function render(page) {
-  const { can_change: canChange, why_not: whyNot } = page.session;
-  const box = h("div");
-  const button = (tag, label, name, action) =>
-    canChange && h(tag, { "aria-label": name, onclick: () => action().then(refresh) }, label);
-
-  const refresh = page.live(box, POLL_MS, async () => {
+  adminPage(page, "Pools", POLL_MS, async (button) => {
     const [{ pools }, { nodes }] = await Promise.all([page.get("/pools"), page.get("/v1/status")]);
     return [
       h("div.row.apart",
@@ -135,5 +131,4 @@ export function render(page) {
       ])),
     ];
   });
-  page.root.append(heading("Pools"), ...canChange ? [] : [notice("info", sentence(whyNot))], box);
 }

@@ -1,11 +1,11 @@
 // The settings that can be changed while the cluster runs, and where each value comes from.
 
+import { adminPage } from "./admin_page.js";
 import { call } from "./api.js";
 import { dialog } from "./dialog.js";
 import { h } from "./dom.js";
-import { sentence } from "./format.js";
 import { nodesText } from "./node_sets.js";
-import { badge, card, field, heading, notice, toast } from "./ui.js";
+import { badge, card, field, notice, toast } from "./ui.js";
 
 const POLL_MS = 5000;
 
@@ -88,12 +88,7 @@ function settingItem(setting, rows, nodes, button) {
 }
 
 export function render(page) {
-  const { can_change: canChange, why_not: whyNot } = page.session;
-  const box = h("div");
-  const button = (tag, label, name, action) =>
-    canChange && h(tag, { "aria-label": name, onclick: () => action().then(refresh) }, label);
-
-  const refresh = page.live(box, POLL_MS, async () => {
+  adminPage(page, "Settings", POLL_MS, async (button) => {
     const { settings, known, unreachable } = await page.get("/v1/settings");
     const nodes = [...new Set([...settings.flatMap((row) => row.nodes), ...unreachable])]
       .sort((a, b) => a - b);
@@ -108,5 +103,4 @@ export function render(page) {
       group("For the whole cluster", false),
     ];
   });
-  page.root.append(heading("Settings"), ...canChange ? [] : [notice("info", sentence(whyNot))], box);
 }
