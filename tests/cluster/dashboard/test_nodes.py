@@ -106,6 +106,17 @@ class Nodes(Case):
         self.click("Start node 2")
         self.see("4 up")
 
+    def test_starts_nodes_when_all_are_down(self):
+        self.sign_in(address="nodes")
+        self.see("4 up")
+        for node in range(4):
+            local_cluster("stop", node)
+        self.see("4 down")
+        self.driver.refresh()
+        for node in range(4):
+            self.click(f"Start node {node}")
+        self.see("4 up")
+
     def test_drains_after_a_forecast(self):
         self.sign_in(address="nodes")
         self.click("Drain node 3")
@@ -139,7 +150,7 @@ class Nodes(Case):
     def test_a_reader_is_offered_no_change(self):
         self.sign_in("rita", "nodes")
         self.see("shards", tile(3))
-        self.assertEqual(self.all("main button"), [])
+        self.assertEqual(self.all("main button"), self.all(".census button"))
         for page in ("pools", "settings"):
             self.assertEqual(self.named(page.title(), "nav"), [])
             self.open(page)

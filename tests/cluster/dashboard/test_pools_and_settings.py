@@ -3,6 +3,15 @@ import json
 
 from browser import Case, sherd
 
+# Makes the session look like one of a gateway that has no administrator's credential.
+READ_ONLY = """
+const real = window.fetch;
+window.fetch = async (url, options) => {
+  const reply = await real(url, options);
+  return !url.endsWith("/session") || !reply.ok ? reply : Response.json({...await reply.json(),
+    can_change: false, can_control_nodes: false, why_not: "this gateway may not"});
+};"""
+
 
 def pools():
     return {pool["name"]: (pool["policy"], [node["node"] for node in pool["nodes"]])
@@ -72,6 +81,17 @@ class Manage(Case):
         self.click("Save")
         self.see("round-robin", "[data-key=default]")
         self.assertEqual(pools()["default"], ("round-robin", [0, 1, 2, 3]))
+
+    def test_a_read_only_gateway_offers_no_change_and_says_why(self):
+        self.open()
+        self.find("[name=user]")
+        self.driver.execute_script(READ_ONLY)
+        self.sign_in()
+        for page, shown in (("pools", "Policy"), ("settings", "scrub_rate"), ("nodes", "Node 3")):
+            self.open(page)
+            self.see(shown)
+            self.see("This gateway may not.")
+            self.assertEqual(self.all(":is(.card, .node, .heading) button, button.primary"), [])
 
     def test_a_setting_is_changed_and_reset(self):
         before = setting("scrub_rate")
