@@ -59,6 +59,7 @@ refuse(struct report_ns_change *c, enum report_ns_option option, const char *for
     va_list arguments;
 
     va_start(arguments, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is started just above. */
     (void)vsnprintf(c->why + size, sizeof(c->why) - size, format, arguments);
     va_end(arguments);
     return false;
