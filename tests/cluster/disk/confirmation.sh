@@ -67,8 +67,11 @@ node start 1
 does_not_answer
 
 echo '== node 2 has kept the newer generation on its disk'
+keeper=$("$sherd" cluster list --dir "$cluster" | awk '$2 == 0 { print $NF }')
+kill -STOP "$keeper" # node 2 waits for the keeper before it asks, so node 1 asks first
 node start 2
 file_says "$cluster/node-1.log" 'is an old copy'
+kill -CONT "$keeper"
 reads cherry
 
 echo '== the old copy ends after it has been a witness for node 2'
