@@ -1,9 +1,11 @@
 """What all pages share: the files, signing in, addresses, the keyboard, themes and errors."""
 # cluster: --secure --nodes 4 --code 2+1 --store disk
+import os
+import signal
 import urllib.error
 import urllib.request
 
-from browser import URL, Case, add_user, local_cluster, password_of, sherd
+from browser import CLUSTER, URL, Case, add_user, local_cluster, password_of, sherd
 from selenium.webdriver import ActionChains
 from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.support.ui import Select
@@ -153,3 +155,15 @@ class Frame(Case):
             local_cluster("up", "--gateway")
         self.gone(".stale")
         self.see("Healthy", ".health h2")
+
+    def test_a_gateway_that_hangs_does_not_look_healthy(self):
+        pid = int((CLUSTER / "gateway.pid").read_text().split()[0])
+        self.sign_in()
+        self.find(".health")
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            self.see("The gateway is slow to answer.", seconds=30)
+            self.find(".stale .health")
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        self.gone(".stale")

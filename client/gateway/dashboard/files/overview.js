@@ -157,7 +157,9 @@ function repair({ recovery, cluster, damaged_shards: damaged }, { repairs }) {
       ["Degraded partitions", degraded],
       cluster.lost > 0 && ["Lost partitions", count(cluster.lost)],
       damaged > 0 && ["Damaged shards", count(damaged)],
-      ["Rate", `${compact(repairs.keys_per_second)} keys/s, ${bytes(repairs.rebuilt_bytes_per_second)}/s`],
+      ["Rate", Number.isFinite(repairs.keys_per_second)
+        ? `${compact(repairs.keys_per_second)} keys/s, ${bytes(repairs.rebuilt_bytes_per_second)}/s`
+        : "Measuring…"],
     ]));
 }
 

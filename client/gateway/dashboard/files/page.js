@@ -2,7 +2,9 @@
 
 import { get } from "./api.js";
 import { h, update } from "./dom.js";
-import { failure, loading } from "./ui.js";
+import { failure, loading, notice } from "./ui.js";
+
+const SLOW_MS = 8000;
 
 export class Page {
   #leave = new AbortController();
@@ -25,8 +27,8 @@ export class Page {
   }
 
   // Keeps `box` up to date with what `produce` resolves to, by update(). It rests while the tab is
-  // hidden. After an error, the last content stays, dimmed, below the message. Returns a function
-  // that refreshes at once.
+  // hidden. After an error, or while a reply is overdue, the last content stays, dimmed, below a
+  // message. Returns a function that refreshes at once.
   live(box, intervalMs, produce) {
     const problem = h("div.problem");
     const content = h("div.stack", loading());
@@ -38,8 +40,13 @@ export class Page {
       const turn = ++latest;
       clearTimeout(timer);
       if (this.signal.aborted || (document.hidden && hasContent)) return;
+      timer = setTimeout(() => {
+        update(problem, notice("warn", "The gateway is slow to answer."));
+        content.classList.add("stale");
+      }, SLOW_MS);
       const { fresh, error } = await produce().then((fresh) => ({ fresh }), (error) => ({ error }));
       if (this.signal.aborted || turn !== latest) return;
+      clearTimeout(timer);
       update(problem, error && failure(error, refresh));
       if (!error || !hasContent) update(content, fresh);
       hasContent ||= !error;
