@@ -52,7 +52,8 @@ static int find_local_gateway(struct search *s, const struct cli_place *place)
 
     if (place->dir[0] == '\0')
         return cli_fail(s->cli, CLI_USAGE,
-                        "name a gateway that serves HTTP with --url or SHERD_GATEWAY_URL");
+                        "name a gateway that serves HTTP with --url or SHERD_GATEWAY_URL, or a "
+                        "local cluster with --dir or --name");
 
     json_t *gateway = cli_gateway_describe(s->cli, place);
     const char *address = json_string_value(json_object_get(gateway, "http"));
