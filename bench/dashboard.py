@@ -74,7 +74,7 @@ def pages(options):
         ("a key", f"key?key={key_of(middle)}", ".shards"),
         ("namespaces", "namespaces", "tbody"),
         ("pools", "pools", ".card"),
-        ("settings", "settings", "tbody"),
+        ("settings", "settings", ".setting"),
     ]
 
 

@@ -30,6 +30,7 @@ class Keys(Case):
         self.sign_in(address="keys")
         self.enter(prefix="logs/\n")
         self.until(lambda: "prefix=" in self.driver.current_url, "the address")
+        self.find("[name=prefix]:focus")
         for first, last, button in ((0, 50, "Next"), (50, 100, "Next"), (100, 120, "Previous"),
                                     (50, 100, "First"), (0, 50, None)):
             wanted = [f"logs/{i:03}" for i in range(first, last)]

@@ -14,6 +14,9 @@ const PAGE_HITS = 20;
 // A cursor leads only forward, so this remembers the address from which each page was reached.
 const previousOf = new Map();
 
+// The control that led to this address. It gets the focus back once the page is drawn again.
+let usedControl = null;
+
 function keyLink(ns, item) {
   const key = keyOf(item);
   return h("a.key", { href: link("key", { ns, key }) }, key);
@@ -88,8 +91,12 @@ function finder({ label, action, go, ...attributes }) {
 function toolbar(view, namespaces, rules, reload) {
   const go = (params) => {
     const address = link("keys", { ns: view.ns, ...params });
-    if (address === location.hash) reload();
-    else location.hash = address;
+    if (address === location.hash) {
+      reload();
+      return;
+    }
+    usedControl = document.activeElement.name;
+    location.hash = address;
   };
   const chooser = h("select", { name: "ns", value: view.ns, onchange: () => go({ ns: chooser.value }) },
     namespaces.map(({ name }) => h("option", { value: name }, name)));
@@ -101,14 +108,16 @@ function toolbar(view, namespaces, rules, reload) {
       placeholder: rules?.search ? "red AND apple*" : "Search is off in this namespace" }));
 }
 
-export function render(page) {
+export async function render(page) {
   const { params, session } = page;
   const own = spellText(session.prefix ?? "");
   const top = h("div", heading("Keys"));
   const body = h("div.stack");
+  const focused = usedControl;
 
+  usedControl = null;
   fill(page.root, top, body);
-  load(body, async () => {
+  await load(body, async () => {
     const { namespaces } = await page.get("/v1/namespaces");
     if (namespaces.length === 0) return empty("There is no namespace that you may read");
     const usual = namespaces.find(({ name }) => name === session.default_namespace) ?? namespaces[0];
@@ -127,4 +136,5 @@ export function render(page) {
     return [toolbar(view, namespaces, rules, reload),
       own && h("p.muted", "You have access to the keys that begin with ", h("code", own), "."), found];
   });
+  if (focused) body.querySelector(`[name="${focused}"]`)?.focus();
 }
