@@ -21,7 +21,20 @@ struct scan {
     struct sherd_scan_page page;
     enum sherd_outcome outcome; /* so far */
     bool is_over;
+    const _Atomic bool *must_stop; /* it may be NULL */
 };
+
+/* Returns 0, -ECANCELED, or an error of sherd_engine_poll(). */
+static int await_page(const struct scan *s, const bool *is_done)
+{
+    struct sherd_engine *e = sherd_client_engine(s->client);
+    int rc = 0;
+
+    if (!s->must_stop) return sherd_engine_poll_until(e, is_done);
+    while (rc >= 0 && !*is_done)
+        rc = *s->must_stop ? -ECANCELED : sherd_engine_poll(e, SHERD_POLL_MS);
+    return rc < 0 ? rc : 0;
+}
 
 /* Calls `take` for each page, until that sets `is_over` or returns a negative errno. */
 static int take_pages(struct scan *s, int (*take)(struct scan *s))
@@ -33,7 +46,7 @@ static int take_pages(struct scan *s, int (*take)(struct scan *s))
         struct sherd_completion page = {0};
 
         rc = sherd_scan_submit(s->scanner, count, &s->page, sherd_completion_done, &page);
-        if (rc == 0) rc = sherd_engine_poll_until(e, &page.is_done);
+        if (rc == 0) rc = await_page(s, &page.is_done);
         if (rc == 0) rc = take(s);
         /* What a page has met lies behind its keys, so it is nothing to a caller that stopped. */
         if (rc < 0 || s->is_over) break;
@@ -91,7 +104,7 @@ static int list_keys(struct key_scan *k, const struct sherd_scan_options *o)
         struct sherd_completion end = {0};
 
         rc = sherd_list_submit(lister, count, &page, sherd_completion_done, &end);
-        if (rc == 0) rc = sherd_engine_poll_until(e, &end.is_done);
+        if (rc == 0) rc = await_page(s, &end.is_done);
         if (rc < 0) break;
         s->is_over |= end.outcome != SHERD_UNSUPPORTED || page.count != 0 || o->delimiter.size != 0;
         /* The keys of a lost partition may lie anywhere, but a failure lies behind the page. */
@@ -104,11 +117,13 @@ static int list_keys(struct key_scan *k, const struct sherd_scan_options *o)
     return rc;
 }
 
-int sherd_scan_keys(struct sherd_client *c, const struct sherd_scan_options *options,
-                    bool (*each)(void *context, const struct sherd_scanned *key), void *context,
-                    enum sherd_outcome *outcome)
+int sherd_scan_keys_until(struct sherd_client *c, const struct sherd_scan_options *options,
+                          const _Atomic bool *must_stop,
+                          bool (*each)(void *context, const struct sherd_scanned *key),
+                          void *context, enum sherd_outcome *outcome)
 {
-    struct key_scan k = {.scan.client = c, .each = each, .context = context};
+    struct key_scan k = {
+        .scan.client = c, .scan.must_stop = must_stop, .each = each, .context = context};
 
     if (options->after.size != 0 && !sherd_client_is_key_in(options->ns, options->after))
         return -EINVAL;
@@ -119,6 +134,13 @@ int sherd_scan_keys(struct sherd_client *c, const struct sherd_scan_options *opt
     if (k.scan.scanner) rc = take_pages(&k.scan, hand_out);
     if (rc == 0) *outcome = k.scan.outcome;
     return rc;
+}
+
+int sherd_scan_keys(struct sherd_client *c, const struct sherd_scan_options *options,
+                    bool (*each)(void *context, const struct sherd_scanned *key), void *context,
+                    enum sherd_outcome *outcome)
+{
+    return sherd_scan_keys_until(c, options, NULL, each, context, outcome);
 }
 
 struct value_scan {

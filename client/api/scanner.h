@@ -20,4 +20,11 @@ const struct sherd_version *sherd_scanner_versions(const struct sherd_scanner *s
 /* The number of the namespace, as in struct sherd_op, once a page has had a key. */
 uint32_t sherd_scanner_namespace(const struct sherd_scanner *s);
 
+/* As sherd_scan_keys(), but it returns -ECANCELED soon after another thread sets *must_stop, also
+ * while it waits for nodes that are down. */
+int sherd_scan_keys_until(struct sherd_client *c, const struct sherd_scan_options *options,
+                          const _Atomic bool *must_stop,
+                          bool (*each)(void *context, const struct sherd_scanned *key),
+                          void *context, enum sherd_outcome *outcome);
+
 #endif

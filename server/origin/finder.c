@@ -1,5 +1,6 @@
 #include "server/origin/finder.h"
 
+#include "client/api/scanner.h"
 #include "client/engine/maps.h"
 #include "coord/base/bytes.h"
 #include "server/origin/lock.h"
@@ -63,7 +64,8 @@ static bool search_namespace(const struct sherd_finder *finder, uint16_t ns)
     struct search search = {finder, ns};
     enum sherd_outcome outcome = SHERD_OK;
 
-    return sherd_scan_keys(finder->worker->client, &options, on_record, &search, &outcome) == 0 &&
+    return sherd_scan_keys_until(finder->worker->client, &options, finder->worker->is_stopping,
+                                 on_record, &search, &outcome) == 0 &&
            outcome == SHERD_OK;
 }
 
