@@ -91,4 +91,6 @@ class Overview(Case):
         for node in range(4):
             local_cluster("kill", node)
         self.see("Unavailable", ".health h2")
+        self.see("0 of 4", part("Nodes that answer"))
+        self.find(".stale .charts")
         self.check_looks("overview-unavailable")

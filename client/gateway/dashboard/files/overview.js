@@ -3,7 +3,7 @@
 import { SPAN_MS, chart } from "./chart.js";
 import { fill, h } from "./dom.js";
 import { bytes, compact, count, duration, micros, percent, plural, sentence } from "./format.js";
-import { badge, bar, facts, failure, heading, link } from "./ui.js";
+import { badge, bar, facts, heading, link, notice } from "./ui.js";
 
 const INTERVAL_MS = 2000;
 const PROBLEMS_SHOWN = 5;
@@ -80,12 +80,13 @@ function saving(total) {
     : tile(title, "None", `the shards take ${bytes(-saved)} more`);
 }
 
-function tiles(status, top, du) {
+function tiles(status, du) {
+  const answering = status.nodes.filter((node) => node.state !== "down").length;
   const about = du?.total.exact === false ? "~" : "";
   const zones = new Set(status.nodes.map((node) => node.zone).filter(Boolean)).size;
   return h("div.tiles",
     tile("Nodes that answer",
-      h("a", { href: link("nodes") }, `${count(top?.nodes_answering)} of ${status.nodes.length}`),
+      h("a", { href: link("nodes") }, `${answering} of ${status.nodes.length}`),
       zones > 0 ? `in ${plural(zones, "zone")}` : "without zones"),
     tile("Keys", about + count(du?.total.keys), du && `in ${plural(du.namespaces.length, "namespace")}`),
     tile("Stored", about + bytes(du?.total.stored_bytes), du && `${bytes(du.total.held_bytes)} with parity`),
@@ -144,7 +145,7 @@ function progress(title, state, ...children) {
 
 function repair({ recovery, cluster, damaged_shards: damaged }, { repairs }) {
   const degraded = `${count(cluster.degraded)} of ${count(cluster.partitions)}`;
-  const isRebuilding = recovery.total > 0;
+  const isRebuilding = recovery.done < recovery.total;
   let state = badge("idle", "good");
   if (cluster.degraded > 0 || damaged > 0) state = badge("degraded", "warn");
   if (isRebuilding) state = badge("rebuilding", "info");
@@ -190,10 +191,10 @@ async function draw(page) {
   const error = others.find((result) => result.reason)?.reason;
   return [
     health(status.value),
-    h("div", error && failure(error)),
-    tiles(status.value, top, du),
+    h("div", error && notice("warn", "Some figures are missing. ", sentence(error.message))),
+    tiles(status.value, du),
     h("div.grid", top && status.value.cluster && repair(status.value, top), moves && rebalance(moves)),
-    charts(record(page.session, top, du)),
+    h("div", { class: !top && "stale" }, charts(record(page.session, top, du))),
   ];
 }
 
