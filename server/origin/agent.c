@@ -23,6 +23,7 @@ enum {
     TICK_MS = 100,
     IDLE_MS = 30000, /* then a worker closes its connections */
     FLUSH_MS = 10000,
+    GRACE_MS = 2000, /* for the jobs under way in a server that stops */
     SEARCH_PAUSE_MS = 5000,
     SEARCH_PAUSE_FACTOR = 20, /* times what the last search took, if that is longer */
 };
@@ -413,18 +414,39 @@ int sherd_agent_start(const struct sherd_conf *conf, const struct sherd_keys *ke
     return rc;
 }
 
-void sherd_agent_stop(struct sherd_agent *a, struct sherd_origin_jobs *ended)
+static bool is_serving(const struct sherd_agent *a)
 {
+    for (size_t i = 0; i < a->thread_count; i++)
+        if (a->threads[i].job) return true;
+    return false;
+}
+
+void sherd_agent_interrupt(struct sherd_agent *a, struct sherd_origin_jobs *ended)
+{
+    uint64_t until_us = sherd_clock_now_us() + GRACE_MS * UINT64_C(1000);
+
     pthread_mutex_lock(&a->mutex);
     atomic_store(&a->is_stopping, true);
     pthread_cond_broadcast(&a->has_work);
     pthread_cond_signal(&a->has_news);
+    while (is_serving(a) && sherd_clock_now_us() < until_us)
+        wait_ms(a, &a->has_news, TICK_MS / 10);
+    end_waiting(a, UINT64_MAX, SHERD_NO_QUORUM);
+    move_jobs(ended, &a->ended);
     pthread_mutex_unlock(&a->mutex);
+}
+
+void sherd_agent_join(struct sherd_agent *a)
+{
+    struct sherd_origin_job *job;
+
     pthread_join(a->finder.id, NULL);
     for (size_t i = 0; i < a->thread_count; i++)
         pthread_join(a->threads[i].id, NULL);
-    end_waiting(a, UINT64_MAX, SHERD_NO_QUORUM);
-    move_jobs(ended, &a->ended);
+    while ((job = TAILQ_FIRST(&a->ended)) != NULL) {
+        TAILQ_REMOVE(&a->ended, job, link);
+        sherd_origin_job_free(job);
+    }
     free_agent(a);
 }
 

@@ -20,9 +20,13 @@ struct sherd_agent;
 int sherd_agent_start(const struct sherd_conf *conf, const struct sherd_keys *keys, int notice,
                       struct sherd_agent **out);
 
-/* Waits for the calls of origins that are under way, frees the agent, and adds all jobs to `ended`.
- */
-void sherd_agent_stop(struct sherd_agent *a, struct sherd_origin_jobs *ended);
+/* Begins no more jobs, gives those under way two seconds, and adds all others to `ended`. Only
+ * sherd_agent_join() may follow. */
+void sherd_agent_interrupt(struct sherd_agent *a, struct sherd_origin_jobs *ended);
+
+/* Waits for the threads, which an origin can hold until a job's deadline. Frees the agent, and the
+ * jobs that have ended too late for an answer. */
+void sherd_agent_join(struct sherd_agent *a);
 
 /* Copies the encoded map. 0 or -ENOMEM. */
 int sherd_agent_set_map(struct sherd_agent *a, struct sherd_bytes map, uint64_t version);

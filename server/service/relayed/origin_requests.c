@@ -116,16 +116,24 @@ bool sherd_origin_requests_step(struct sherd_origin_requests *q)
     return true;
 }
 
-void sherd_origin_requests_fini(struct sherd_origin_requests *q)
+void sherd_origin_requests_end(struct sherd_origin_requests *q)
 {
     struct sherd_origin_jobs ended = TAILQ_HEAD_INITIALIZER(ended);
 
-    if (!q->agent) return;
-    sherd_agent_stop(q->agent, &ended);
-    close(q->notice);
-    q->agent = NULL;
+    if (!q->agent || q->has_ended) return;
+    q->has_ended = true;
+    sherd_agent_interrupt(q->agent, &ended);
     while (!TAILQ_EMPTY(&ended))
         answer_first(q, &ended);
+}
+
+void sherd_origin_requests_fini(struct sherd_origin_requests *q)
+{
+    if (!q->agent) return;
+    sherd_origin_requests_end(q);
+    sherd_agent_join(q->agent);
+    close(q->notice);
+    q->agent = NULL;
 }
 
 void sherd_origin_requests_report(const struct sherd_origin_requests *q, json_t *stats)

@@ -25,9 +25,14 @@ struct sherd_origin_requests {
     int notice;                /* an eventfd, while there is */
     uint64_t map_version;      /* that was last looked at */
     uint64_t retry_ms;
+    bool has_ended;
 };
 
-/* Answers all that is under way, so it comes before the router is closed. */
+/* Sends the last answers, so it comes before the router is closed. A request that a slow origin or
+ * a missing quorum holds up gets none, as after a crash. It may be called again. */
+void sherd_origin_requests_end(struct sherd_origin_requests *q);
+
+/* After that. It waits for those requests, so it comes after the node's data is safe on disk. */
 void sherd_origin_requests_fini(struct sherd_origin_requests *q);
 
 /* Takes an ORIGIN that was admitted, and came in `session` with the message `in`. */

@@ -1,5 +1,6 @@
 """origin_agent.py SHERD CLUSTER PART: the agents, against an HTTP origin that can stall and fail."""
 import contextlib
+import glob
 import http.server
 import json
 import os
@@ -276,6 +277,23 @@ def restore():
     assert values == newer
 
 
+def stop():
+    """A fetch that the origin holds up must not keep its server from saving its memory."""
+    create("s", "through")
+    sherd("ns", "create", "m", "--tier", "memory")
+    on("m", "set", "kept", "value")
+    values["slow"] = b"late"
+    is_open.clear()
+    with subprocess.Popen([SHERD, "-n", "s", "get", "slow", "--timeout", "60s"]) as get:
+        until(lambda: "slow" in gets)
+        get.kill()
+    sherd("cluster", "down", "--dir", CLUSTER)
+    images = glob.glob(f"{CLUSTER}/node-*.state/image-[0-9]")
+    assert len(images) == 3, images
+    sherd("cluster", "up", "--dir", CLUSTER)
+    assert on("m", "get", "kept") == b"value"
+
+
 def lost():
     """Values on five of six nodes lose two more shards."""
     for mode in ("none", "through"):
@@ -328,7 +346,7 @@ URL = f"http://127.0.0.1:{server.server_port}/"
 threading.Thread(target=server.serve_forever, daemon=True).start()
 try:
     {"races": races, "through": through, "behind": behind, "crash": crash,
-     "leave": leave, "restore": restore, "lost": lost,
+     "leave": leave, "restore": restore, "lost": lost, "stop": stop,
      "quota": lambda: fill("--quota", "6MiB"), "disk": fill}[PART]()
 finally:
     is_open.set()
