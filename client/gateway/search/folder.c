@@ -6,22 +6,29 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "client/gateway/search/index.h"
 
-#define SUFFIX ".sherd-index"
+#define SUFFIX    ".sherd-index"
+#define TEMPORARY "sherd-search-tmp."
 
 enum { NAME_ROOM = 64 }; /* for a slash, a namespace, the suffix and SQLite's own */
 
+static const char *temporary_root(void)
+{
+    const char *root = getenv("TMPDIR"); /* NOLINT(concurrency-mt-unsafe): nobody sets it */
+
+    return root && *root != '\0' ? root : "/tmp";
+}
+
 static int create(char path[PATH_MAX], const char *dir)
 {
-    const char *temporary = getenv("TMPDIR"); /* NOLINT(concurrency-mt-unsafe): nobody sets it */
     int size = dir ? snprintf(path, PATH_MAX, "%s", dir)
-                   : snprintf(path, PATH_MAX, "%s/sherd-search-XXXXXX",
-                              temporary && *temporary != '\0' ? temporary : "/tmp");
+                   : snprintf(path, PATH_MAX, "%s/" TEMPORARY "XXXXXX", temporary_root());
 
     if (size >= PATH_MAX - NAME_ROOM) return -ENAMETOOLONG;
     if (!dir) return mkdtemp(path) ? 0 : -errno;
@@ -35,6 +42,8 @@ int search_folder_open(struct search_folder *folder, const char *dir)
     folder->is_temporary = !dir;
     folder->fd = rc < 0 ? -1 : open(folder->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (rc == 0 && (folder->fd < 0 || flock(folder->fd, LOCK_EX | LOCK_NB) < 0)) rc = -errno;
+    /* Another gateway's sweep may have removed it before it was locked. */
+    if (rc == 0 && access(folder->path, F_OK) < 0) rc = -errno;
     if (rc == 0) return 0;
     if (folder->fd >= 0) close(folder->fd);
     *folder->path = '\0';
@@ -50,6 +59,33 @@ void search_folder_close(struct search_folder *folder)
     }
     close(folder->fd);
     *folder->path = '\0';
+}
+
+/* A gateway holds the lock of its folder for as long as it lives. */
+static void remove_if_abandoned(const char *root, const char *name)
+{
+    struct search_folder folder;
+    struct stat status;
+
+    if (snprintf(folder.path, PATH_MAX, "%s/%s", root, name) >= PATH_MAX - NAME_ROOM) return;
+    folder.fd = open(folder.path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (folder.fd < 0) return;
+    folder.is_temporary = fstat(folder.fd, &status) == 0 && status.st_uid == geteuid() &&
+                          flock(folder.fd, LOCK_EX | LOCK_NB) == 0;
+    search_folder_close(&folder);
+}
+
+void search_folder_sweep(void)
+{
+    const char *root = temporary_root();
+    DIR *dir = opendir(root);
+    const struct dirent *entry;
+
+    if (!dir) return;
+    while ((entry = readdir(dir)) != NULL) /* NOLINT(concurrency-mt-unsafe): its own stream */
+        if (strncmp(entry->d_name, TEMPORARY, strlen(TEMPORARY)) == 0)
+            remove_if_abandoned(root, entry->d_name);
+    closedir(dir);
 }
 
 void search_folder_path_of(const struct search_folder *folder, const char *ns, char out[PATH_MAX])

@@ -18,6 +18,9 @@ int search_folder_open(struct search_folder *folder, const char *dir);
 /* Removes a temporary folder. One that is closed is allowed. */
 void search_folder_close(struct search_folder *folder);
 
+/* Removes the temporary folders that this user's dead gateways have left behind. */
+void search_folder_sweep(void);
+
 void search_folder_path_of(const struct search_folder *folder, const char *ns, char out[PATH_MAX]);
 
 /* Removes the indexes of the namespaces that `keeps` denies, and no other file. */

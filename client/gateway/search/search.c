@@ -161,6 +161,7 @@ struct search *search_start(const struct sherd_options *cluster,
     s->settings = settings;
     s->lock = (pthread_rwlock_t)PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
     s->stop_fd = eventfd(0, EFD_CLOEXEC);
+    search_folder_sweep();
     if (open_folder(s)) {
         if (s->stop_fd >= 0 && pthread_create(&s->thread, NULL, run, s) == 0) return s;
         log_error("cannot start search: too few resources");

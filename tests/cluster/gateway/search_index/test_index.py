@@ -193,7 +193,16 @@ class IndexTest(unittest.TestCase):
             self.assertIn(text, done.stderr.decode())
         self.stop()
         self.start(has_folder=False)
-        self.assertEqual(len(list(WORK.glob("sherd-search-*"))), 1)
+        (abandoned,) = WORK.glob("sherd-search-*")
+        self.stop(signal.SIGKILL)
+        self.start(has_folder=False)
+        (in_use,) = WORK.glob("sherd-search-*")
+        self.assertNotEqual(in_use, abandoned)
+        environment = dict(os.environ, TMPDIR=WORK)
+        with subprocess.Popen(COMMAND, stdout=subprocess.PIPE, env=environment) as other:
+            other.stdout.readline()
+            other.terminate()
+        self.assertTrue((in_use / self.file.name).exists())
         self.stop()
         self.assertEqual(list(WORK.glob("sherd-search-*")), [])
 
