@@ -381,7 +381,7 @@ bool sherd_service_has_image(const struct sherd_service *s)
 void sherd_service_save_image(struct sherd_service *s)
 {
     sherd_raft_requests_fini(&s->raft); /* it sends its last answers */
-    sherd_origin_requests_fini(&s->origin);
+    sherd_origin_requests_end(&s->origin);
     zmq_close(s->tcp.router);
     s->tcp.router = NULL;
     sherd_image_save(&s->node.metadata, s->conf);
@@ -391,7 +391,7 @@ void sherd_service_close(struct sherd_service *s)
 {
     if (!s) return;
     sherd_raft_requests_fini(&s->raft);
-    sherd_origin_requests_fini(&s->origin);
+    sherd_origin_requests_end(&s->origin);
     sherd_address_follower_fini(&s->follower);
     if (s->tcp.router) zmq_close(s->tcp.router);
     if (s->inproc.router) zmq_close(s->inproc.router);
@@ -406,6 +406,7 @@ void sherd_service_close(struct sherd_service *s)
     sherd_backups_fini(&s->backups);
     sherd_caches_fini(&s->caches);
     sherd_local_node_fini(&s->node);
+    sherd_origin_requests_fini(&s->origin);
     free(s);
 }
 
