@@ -46,22 +46,33 @@ static int take_url(struct search *s, const char *url)
     return cli_fail(s->cli, CLI_USAGE, "the gateway's URL must be such as https://HOST:PORT");
 }
 
+/* DIR/cluster.conf may be the configuration of a local cluster in DIR. */
+static void guess_dir(struct cli_place *place)
+{
+    const char *slash = strrchr(place->conf, '/'), *name = slash ? slash + 1 : place->conf;
+
+    if (place->dir[0] == '\0' && place->has_conf && strcmp(name, "cluster.conf") == 0)
+        snprintf(place->dir, sizeof(place->dir), "%.*s.", (int)(name - place->conf), place->conf);
+}
+
 static int find_local_gateway(struct search *s, const struct cli_place *place)
 {
+    struct cli_place local = *place;
     char again[CLI_AGAIN_SIZE];
 
-    if (place->dir[0] == '\0')
-        return cli_fail(s->cli, CLI_USAGE,
-                        "name a gateway that serves HTTP with --url or SHERD_GATEWAY_URL, or a "
-                        "local cluster with --dir or --name");
+    guess_dir(&local);
 
-    json_t *gateway = cli_gateway_describe(s->cli, place);
+    json_t *gateway = local.dir[0] != '\0' ? cli_gateway_describe(s->cli, &local) : NULL;
     const char *address = json_string_value(json_object_get(gateway, "http"));
     bool is_running = address && json_is_integer(json_object_get(gateway, "pid"));
 
     if (is_running) snprintf(s->url, sizeof(s->url), "http://%s", address);
     json_decref(gateway);
     if (is_running) return 0;
+    if (place->dir[0] == '\0')
+        return cli_fail(s->cli, CLI_USAGE,
+                        "name a gateway that serves HTTP with --url or SHERD_GATEWAY_URL, or a "
+                        "local cluster with --dir or --name");
     return cli_fail(s->cli, CLI_ENVIRONMENT,
                     "no gateway is running; start one with 'sherd cluster start --gateway%s', or "
                     "name one with --url",

@@ -15,6 +15,8 @@ expect 0 sherd ns set default --search on
 prints searchable
 expect 0 sherd search --dir "$cluster" --timeout 60s 'red AND app*'
 prints "$(printf 'fruit\ta red apple')"
+expect 0 sherd search --conf "$cluster/cluster.conf" apple
+prints fruit
 
 echo '== a backup keeps the rule'
 expect 0 sherd ns create saved --search on
