@@ -4,12 +4,21 @@
 
 #include "client/report/verdict.h"
 
+/* An idle node still reports the figures of its last task. */
+static bool has_task(const struct report_node *node)
+{
+    const char *task =
+        json_string_value(json_object_get(json_object_get(node->stats, "recovery"), "task"));
+
+    return task != NULL && strcmp(task, "idle") != 0;
+}
+
 struct report_recovery report_status_recovery(const struct report_health *h)
 {
     struct report_recovery sum = {0};
 
     for (size_t i = 0; i < h->count; i++) {
-        if (strcmp(h->nodes[i].state, "up") == 0) continue;
+        if (strcmp(h->nodes[i].state, "up") == 0 || !has_task(&h->nodes[i])) continue;
         sum.done += h->nodes[i].done;
         sum.total += h->nodes[i].total;
         sum.done_bytes += h->nodes[i].done_bytes;

@@ -4,7 +4,7 @@
 
 #include "client/report/space.h"
 
-/* The tasks of all nodes that are not simply up, in keys or partitions. */
+/* The running tasks of all nodes that are not simply up, in keys or partitions. */
 struct report_recovery {
     uint64_t done, total, done_bytes;
 };

@@ -54,6 +54,10 @@ class Overview(Case):
             self.check_looks("overview")
         self.legend("Operations a second", r"get 0\s")
 
+    def recovery(self):
+        return self.driver.execute_script(
+            "return import('/dashboard/api.js').then((api) => api.get('/v1/status'))")["recovery"]
+
     def test_5_a_node_dies_and_is_rebuilt(self):
         sherd("config", "set", "recovery_rate", "64KiB")
         self.sign_in()
@@ -81,6 +85,8 @@ class Overview(Case):
         self.sign_in()
         self.see("paused", part("Rebalance") + " .badge")
         self.find(part("Rebalance") + " .bar")
+        # Node 3 is not simply up, and its rebuild of the last test has ended.
+        self.until(lambda: self.recovery() == {"done": 0, "total": 0, "bytes_done": 0})
         self.check_looks("overview-rebalance")
         sherd("rebalance", "resume")
         self.see("balanced", part("Rebalance"), seconds=180)

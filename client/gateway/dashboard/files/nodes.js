@@ -66,7 +66,7 @@ function health({ healthy, verdict, recovery }) {
   return notice({ recovering: "info", needs_action: "warn" }[verdict.level] ?? "bad", h("div.stack.tight",
     h("p", h("strong", isRecovering ? "Recovering: " : "Not healthy: "), `${verdict.summary}. `,
       h("a", { href: link("overview") }, "See the reasons")),
-    recovery.total > 0 && gauge("Rebuild", recovery.done / recovery.total,
+    recovery.done < recovery.total && gauge("Rebuild", recovery.done / recovery.total,
       `${percent(recovery.done / recovery.total)} · ${bytes(recovery.bytes_done)} copied`)));
 }
 
