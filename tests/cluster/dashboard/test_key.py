@@ -2,7 +2,7 @@
 # cluster: --secure --nodes 3 --code 2+1
 import os
 
-from browser import WORK, Case, local_cluster, sherd
+from browser import WORK, Case, add_user, local_cluster, sherd
 from values import call, get, put
 
 HTML = "<script>alert(1)</script></textarea><img src=x onerror=alert(1)>"
@@ -97,6 +97,23 @@ class Key(Case):
         self.click("Create it again")
         self.saved()
         self.assertEqual(get("shared").body, b"first mine")
+
+    def test_typed_text_outlasts_the_sign_in(self):
+        put("draft", b"first")
+        add_user("leaver", "writer")
+        self.sign_in("leaver", "key?key=draft")
+        self.click("Edit")
+        self.find("textarea").send_keys(" mine")
+        sherd("user", "revoke", "leaver")
+        self.find(".failure")  # The shards are polled, so they notice first.
+        self.click("Save")
+        self.see("Copy your text", "form .failure")
+        self.assertEqual(self.find("textarea").get_property("value"), "first mine")
+        self.assertEqual(get("draft").body, b"first")
+        self.check_looks("key-signed-out")
+        self.click("Sign out")
+        self.click("Discard")
+        self.see("Sign in", "h1")
 
     def test_other_values_go_only_through_files(self):
         self.driver.execute_cdp_cmd("Browser.setDownloadBehavior",

@@ -45,9 +45,10 @@ class Manage(Case):
 
         self.click("Change fast")
         self.toggle(0, 2)
+        sherd("pool", "set", "fast", "--policy", "random")  # Another's change stays.
         self.click("Save")
         self.see("1-3", "[data-key=fast]")
-        self.assertEqual(pools()["fast"], ("two-choices", [1, 2, 3]))
+        self.assertEqual(pools()["fast"], ("random", [1, 2, 3]))
 
         sherd("ns", "create", "photos", "--code", "2+1", "--pool", "fast")
         self.see("photos", "[data-key=fast]")
@@ -67,7 +68,7 @@ class Manage(Case):
         self.see("photos", "[data-key=default]")
         self.click("Remove fast")
         self.see("Remove the pool fast?", "dialog")
-        self.assertEqual(pools()["fast"], ("two-choices", [1, 2, 3]))
+        self.assertEqual(pools()["fast"], ("random", [1, 2, 3]))
         self.click("Remove", "dialog")
         self.see("has been removed")
         self.assertEqual(list(pools()), ["default"])

@@ -127,7 +127,10 @@ async function start() {
   }
 }
 
-events.addEventListener("refused", (event) => session && signOut(event.detail));
+// The form would replace an editor, and with it the only copy of what the user has typed.
+events.addEventListener("refused", (event) => {
+  if (session && !page?.hasUnsavedWork()) signOut(event.detail);
+});
 window.addEventListener("hashchange", async (event) => {
   if (session && !await leave(showPage)) history.replaceState(null, "", event.oldURL);
 });

@@ -60,7 +60,7 @@ export function editor(page, ns, key, old, done) {
   const name = h("input.mono", { name: "key", required: true, value: key, ...plain });
   const text = h("textarea", { name: "value", rows: 12, value: obstacle ? "" : old?.text, ...plain });
   const file = h("input", { name: "file", type: "file", required: !!obstacle });
-  const type = h("input", { name: "type", pattern: "[ -~]*", placeholder: "text/plain", ...plain });
+  const type = h("input", { name: "type", pattern: "[ -~]*", ...plain });
   const ttl = h("input", { name: "ttl", ...plain });
   const save = h("button.primary", "Save");
   const problem = h("div.stack", { tabindex: -1 });
@@ -69,7 +69,8 @@ export function editor(page, ns, key, old, done) {
     obstacle ? notice("info", `${obstacle}, so a text field would damage it. Replace it with a file.`)
       : field("Value", text, lineEnd === "\r\n" && "Its lines end with CRLF, and are saved that way."),
     h("div.fields", field(obstacle ? "File" : "Or the bytes of a file", file),
-      !old && field("Content type", type), field("Expires in", ttl, expiryHint(old))),
+      !old && field("Content type", type, "Such as text/plain. It may be empty."),
+      field("Expires in", ttl, expiryHint(old))),
     problem,
     h("div.row", save, h("button", { type: "button", onclick: () => form.ariaBusy || finish() }, "Cancel"),
       old && h("small", "The content type and the attributes are kept.")));
@@ -87,6 +88,9 @@ export function editor(page, ns, key, old, done) {
         ttl: secondsOf(ttl.value), type: type.value.trim() || file.files[0]?.type });
       finish(target);
     } catch (error) {
+      if (error.status === 401) {
+        throw new Error(`Nothing was saved: ${error.message}. Copy your text, sign out, and sign in again.`);
+      }
       if (error.code !== "CONDITION_FAILED") throw error;
       const current = await readValue(ns, target, page.signal);
       fill(problem, conflict(current, !old));

@@ -77,8 +77,13 @@ async function change(pool, nodes) {
         h("p.muted", "Its data follows in the background, and stays readable and writable."),
     ],
     action: "Save",
-    submit: (form) => send("PATCH", pool.name,
-      { policy: form.get("policy"), nodes: hasAllNodes ? undefined : chosenNodes(form) }),
+    // Only what the user has changed is sent, so another's change of the rest stays.
+    submit: (form) => {
+      const changes = {};
+      if (form.get("policy") !== pool.policy) changes.policy = form.get("policy");
+      if (!hasAllNodes && chosenNodes(form) !== ranges(idsOf(pool))) changes.nodes = chosenNodes(form);
+      return Object.keys(changes).length > 0 && send("PATCH", pool.name, changes);
+    },
   });
   if (isDone) toast(`The pool ${pool.name} has been changed.`);
 }
