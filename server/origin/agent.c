@@ -438,13 +438,13 @@ void sherd_agent_interrupt(struct sherd_agent *a, struct sherd_origin_jobs *ende
 
 void sherd_agent_join(struct sherd_agent *a)
 {
-    struct sherd_origin_job *job;
+    struct sherd_origin_job *next;
 
     pthread_join(a->finder.id, NULL);
     for (size_t i = 0; i < a->thread_count; i++)
         pthread_join(a->threads[i].id, NULL);
-    while ((job = TAILQ_FIRST(&a->ended)) != NULL) {
-        TAILQ_REMOVE(&a->ended, job, link);
+    for (struct sherd_origin_job *job = TAILQ_FIRST(&a->ended); job; job = next) {
+        next = TAILQ_NEXT(job, link);
         sherd_origin_job_free(job);
     }
     free_agent(a);
