@@ -98,7 +98,9 @@ class Settings(unittest.TestCase):
         for program in SERVER, GATEWAY:
             listing = json.loads(run(program, "--list-options")[1])
             without = {o["name"] for o in listing["options"] if not o["variable"]}
-            self.assertLessEqual(without, {"help", "version", "list-options", "check"})
+            actions = {"help", "version", "list-options", "check"}
+            # The environment must not choose a program for the gateway to run.
+            self.assertLessEqual(without, actions | {"local-dir", "local-sherd"})
             variables = {o["variable"] for o in listing["options"]} | set(listing["variables"])
             self.assertLessEqual(settings, variables)
 
