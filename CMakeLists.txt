@@ -47,6 +47,7 @@ if(SHERD_PROGRAMS)
   # Its -D_FILE_OFFSET_BITS=64 would rename preadv() and others, which tests wrap to inject faults.
   set_property(TARGET PkgConfig::HIREDIS PROPERTY INTERFACE_COMPILE_OPTIONS "")
   pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET GLOBAL sqlite3>=3.40) # full-text search
+  pkg_check_modules(MOSQUITTO REQUIRED IMPORTED_TARGET GLOBAL libmosquitto>=2.0)
   pkg_check_modules(MD REQUIRED IMPORTED_TARGET GLOBAL libmd) # SHA-256
   pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET GLOBAL libsystemd) # readiness
 endif()

@@ -14,7 +14,8 @@ set -eu
 build="gcc libc6-dev cmake ninja-build pkg-config libisal-dev libzmq3-dev libczmq-dev libbsd-dev
     libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev libsodium-dev
     liblua5.1-0-dev libmicrohttpd-dev libgnutls28-dev libcjose-dev libssl-dev
-    libcurl4-openssl-dev libexpat1-dev libhiredis-dev libsqlite3-dev libsystemd-dev
+    libcurl4-openssl-dev libexpat1-dev libhiredis-dev
+    libmosquitto-dev libsqlite3-dev libsystemd-dev
     scdoc dpkg-dev file"
 tests="libcmocka-dev clang clang-format clang-tidy libclang-rt-14-dev spin gcovr git patch
     e2fsprogs iproute2 nftables" # network namespaces: tests/chaos/run.sh
@@ -26,7 +27,7 @@ tests="$tests $demo redis-server memcached nodejs node-redis python3
     prometheus python3-yaml zsh man-db etcd-server etcd-client
     awscli python3-boto3 rclone s3cmd restic"
 long="nginx-light python3-cffi python3-pip python3-setuptools python3-wheel python3-venv
-    chromium chromium-driver python3-selenium fonts-dejavu-core"
+    chromium chromium-driver python3-selenium fonts-dejavu-core mosquitto mosquitto-clients"
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
 compare="$compare redis-tools libmemcached-tools wrk python3" # for bench/gateway.py
 
@@ -93,7 +94,7 @@ echo "installing: $missing"
 # The tests want only their programs. The services would start at once, and listen on all addresses.
 for package in $missing; do
     case $package in
-    prometheus) service=prometheus ;;
+    prometheus | mosquitto) service=$package ;;
     nginx-light) service=nginx ;;
     *) continue ;;
     esac

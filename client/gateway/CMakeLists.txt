@@ -10,7 +10,7 @@ target_link_libraries(sherd_gateway_core
   PUBLIC sherd PkgConfig::BSD PkgConfig::JANSSON PkgConfig::LUA PkgConfig::MD PkgConfig::MHD
     PkgConfig::CJOSE PkgConfig::CONFUSE PkgConfig::CURL PkgConfig::GNUTLS
     PkgConfig::CRYPTO PkgConfig::EXPAT PkgConfig::ISAL PkgConfig::SODIUM PkgConfig::SYSTEMD
-    PkgConfig::SQLITE Threads::Threads m
+    PkgConfig::MOSQUITTO PkgConfig::SQLITE Threads::Threads m
   PRIVATE sherd_flags)
 
 add_executable(sherd_gateway main.c)

@@ -32,6 +32,7 @@ bool sherd_namespace_take_rules(struct sherd_namespace *ns, const struct sherd_n
     if (rules & SHERD_RULE_ORDERED) ns->ordered = from->ordered;
     if (rules & SHERD_RULE_QUOTA) ns->quota_bytes = from->quota_bytes;
     if (rules & SHERD_RULE_SEARCH) ns->search = from->search;
+    if (rules & SHERD_RULE_TENANT) ns->tenant = from->tenant;
     if (rules & SHERD_RULE_POOL) ns->pool = from->pool;
     if (rules & SHERD_RULE_HOT) ns->hot_percent = from->hot_percent;
     if (rules & SHERD_RULE_ORIGIN) memcpy(ns->origin, from->origin, sizeof(ns->origin));
@@ -39,8 +40,9 @@ bool sherd_namespace_take_rules(struct sherd_namespace *ns, const struct sherd_n
     return ns->min_shards != old.min_shards || ns->compress != old.compress ||
            ns->shed_parity != old.shed_parity || ns->value_bytes_max != old.value_bytes_max ||
            ns->ttl_ms != old.ttl_ms || ns->quota_bytes != old.quota_bytes ||
-           ns->ordered != old.ordered || ns->pool != old.pool || ns->search != old.search ||
-           ns->hot_percent != old.hot_percent || ns->write_mode != old.write_mode ||
+           ns->ordered != old.ordered || ns->pool != old.pool || ns->tenant != old.tenant ||
+           ns->search != old.search || ns->hot_percent != old.hot_percent ||
+           ns->write_mode != old.write_mode ||
            memcmp(ns->origin, old.origin, sizeof(old.origin)) != 0;
 }
 

@@ -72,6 +72,7 @@ struct sherd_namespace {
     uint8_t hot_percent;      /* on disk: the share of a node's memory for its hot shards */
     uint8_t write_mode;       /* enum sherd_write_mode */
     uint8_t search;           /* 1: gateways keep a full-text index of its values */
+    uint16_t tenant;          /* the tenant that pays for it; 0: none */
     uint32_t value_bytes_max; /* 0: as large as any */
     uint64_t ttl_ms;          /* of what is written without one; 0: it never expires */
     uint64_t quota_bytes;     /* bounds the sum of its data shards on all nodes; 0: no quota */
@@ -92,7 +93,8 @@ enum sherd_namespace_rule {
     SHERD_RULE_ORIGIN = 512,
     SHERD_RULE_WRITE_MODE = 1024,
     SHERD_RULE_SEARCH = 2048,
-    SHERD_RULES_ALL = 4095,
+    SHERD_RULE_TENANT = 4096,
+    SHERD_RULES_ALL = 8191,
 };
 
 struct sherd_namespaces {

@@ -17,7 +17,7 @@ enum {
     CLUSTER_OFFSET = 8,
     VERSION_OFFSET = 16,
     PEEK_OFFSET = HEAD_BYTES - 2, /* of partition_count, the last field of the head */
-    NAMESPACE_FIXED_BYTES = 40,
+    NAMESPACE_FIXED_BYTES = 42,
     NODE_FIXED_BYTES = 28,
     POOL_FIXED_BYTES = 2,
     MOVE_BYTES = 11,
@@ -172,6 +172,7 @@ static uint8_t *put_namespace(uint8_t *at, const struct sherd_namespace *ns)
     at = sherd_bytes_put_u8(at, ns->hot_percent);
     at = sherd_bytes_put_u8(at, ns->write_mode);
     at = sherd_bytes_put_u8(at, ns->search);
+    at = sherd_bytes_put_u16(at, ns->tenant);
     at = put_text(at, text_of(ns->origin, SHERD_ORIGIN_BYTES_MAX));
     at = sherd_bytes_put_u32(at, ns->value_bytes_max);
     at = sherd_bytes_put_u64(at, ns->ttl_ms);
@@ -424,8 +425,9 @@ static bool is_namespace(const struct sherd_map *map, const struct sherd_namespa
         return ns->id != 0 && ns->k == 0 && ns->m == 0 && ns->kind == 0 && ns->evict == 0 &&
                ns->compress == 0 && ns->shed_parity == 0 && ns->value_bytes_max == 0 &&
                ns->ttl_ms == 0 && ns->tier == 0 && ns->min_shards == 0 && ns->quota_bytes == 0 &&
-               ns->strategy == 0 && ns->ordered == 0 && ns->pool == 0 && ns->search == 0 &&
-               ns->hot_percent == 0 && ns->write_mode == 0 && ns->origin[0] == '\0';
+               ns->strategy == 0 && ns->ordered == 0 && ns->pool == 0 && ns->tenant == 0 &&
+               ns->search == 0 && ns->hot_percent == 0 && ns->write_mode == 0 &&
+               ns->origin[0] == '\0';
     return sherd_namespace_is_name(ns->name) && ns->k >= 1 && ns->k + ns->m <= SHERD_SLOTS_MAX &&
            ns->compress <= 1 && ns->search <= 1 && ns->ordered <= 1 && ns->kind <= SHERD_CACHE &&
            ns->evict <= SHERD_EVICT_FIFO && ns->hot_percent <= 100 &&
@@ -457,6 +459,7 @@ static void take_namespace(struct sherd_bytes_reader *b, uint16_t format,
         out->hot_percent = sherd_bytes_take_u8(b);
         out->write_mode = sherd_bytes_take_u8(b);
         out->search = sherd_bytes_take_u8(b);
+        out->tenant = sherd_bytes_take_u16(b);
         take_text(b, out->origin, SHERD_ORIGIN_BYTES_MAX);
     } else {
         out->ordered = out->k != 0 && out->kind == SHERD_STORE;

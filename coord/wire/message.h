@@ -62,6 +62,9 @@ enum sherd_message_kind {
     SHERD_CONTEXT = 57,      /* body: which samples of its host's load; answer RESULT */
     /* to the keeper */
     SHERD_POOL = 58, /* body: a change of a pool; answer RESULT or NACK */
+    /* to a node */
+    SHERD_METER = 59,   /* body: budgets for the tenants; answer RESULT, with the node's readings */
+    SHERD_ACCOUNT = 60, /* body: a command or question for the accountant; answer RESULT */
     /* answers */
     SHERD_ACK = 32,
     SHERD_NACK = 33,
@@ -144,6 +147,7 @@ enum sherd_reason {
     SHERD_REASON_NO_ETCD, /* NACK of NAMESPACE: the strategy RAFT needs a cluster on etcd */
     SHERD_REASON_DISABLED,   /* NACK of a PREPARE of a transaction: they are turned off */
     SHERD_REASON_BAD_ORIGIN, /* NACK of NAMESPACE: the servers may not use this origin */
+    SHERD_REASON_NO_CREDIT,  /* NACK of a PREPARE: the budget of its tenant does not cover it */
 };
 
 enum { SHERD_LIST_RECORDS_MOST = UINT16_MAX }; /* as many as a node ever looks at for a page */

@@ -353,27 +353,27 @@ static struct patch {
     bool in_partition;
     uint8_t value;
 } patches[] = {
-    {"no namespace",                      6,  -EBADMSG, false, 0    },
-    {"17 namespaces",                     6,  -EBADMSG, false, 17   },
-    {"257 nodes",                         55, -EBADMSG, false, 1    },
-    {"default is number 1",               58, -EBADMSG, false, 1    },
-    {"default has one partition",         60, -EBADMSG, false, 1    },
-    {"default has three partitions",      60, -EBADMSG, false, 3    },
-    {"k is 0",                            62, -EBADMSG, false, 0    },
-    {"k + m is 33",                       63, -EBADMSG, false, 31   },
-    {"a kind that there is not",          64, -EBADMSG, false, 2    },
-    {"a policy that there is not",        65, -EBADMSG, false, 5    },
-    {"compress is 2",                     66, -EBADMSG, false, 2    },
-    {"a store that sheds parity",         67, -EBADMSG, false, 1    },
-    {"an unknown tier",                   68, -EBADMSG, false, 2    },
-    {"more shards needed than there are", 69, -EBADMSG, false, 33   },
-    {"a name with a capital",             98, -EBADMSG, false, 'D'  },
-    {"a partition that is not lost",      8,  0,        true,  0    },
-    {"an unknown flag",                   8,  -EBADMSG, true,  8    },
-    {"no open epoch",                     9,  -EBADMSG, true,  0    },
-    {"17 open epochs",                    9,  -EBADMSG, true,  17   },
-    {"a voter beyond k + m",              0,  -EBADMSG, true,  3 | 8},
-    {"a learner beyond k + m",            7,  -EBADMSG, true,  0x80 },
+    {"no namespace",                      6,   -EBADMSG, false, 0    },
+    {"17 namespaces",                     6,   -EBADMSG, false, 17   },
+    {"257 nodes",                         55,  -EBADMSG, false, 1    },
+    {"default is number 1",               58,  -EBADMSG, false, 1    },
+    {"default has one partition",         60,  -EBADMSG, false, 1    },
+    {"default has three partitions",      60,  -EBADMSG, false, 3    },
+    {"k is 0",                            62,  -EBADMSG, false, 0    },
+    {"k + m is 33",                       63,  -EBADMSG, false, 31   },
+    {"a kind that there is not",          64,  -EBADMSG, false, 2    },
+    {"a policy that there is not",        65,  -EBADMSG, false, 5    },
+    {"compress is 2",                     66,  -EBADMSG, false, 2    },
+    {"a store that sheds parity",         67,  -EBADMSG, false, 1    },
+    {"an unknown tier",                   68,  -EBADMSG, false, 2    },
+    {"more shards needed than there are", 69,  -EBADMSG, false, 33   },
+    {"a name with a capital",             100, -EBADMSG, false, 'D'  },
+    {"a partition that is not lost",      8,   0,        true,  0    },
+    {"an unknown flag",                   8,   -EBADMSG, true,  8    },
+    {"no open epoch",                     9,   -EBADMSG, true,  0    },
+    {"17 open epochs",                    9,   -EBADMSG, true,  17   },
+    {"a voter beyond k + m",              0,   -EBADMSG, true,  3 | 8},
+    {"a learner beyond k + m",            7,   -EBADMSG, true,  0x80 },
 };
 
 static void patch_is_seen(void **state)
@@ -430,7 +430,7 @@ static void a_slot_beyond_the_limit_is_refused(void **state)
 static void one_more_than_the_limit_is_refused(void **state)
 {
     static const uint8_t epoch[8 + 2 * 6] = {200, 0, 0, 0, 3}; /* voters: slots 0 and 1 */
-    const size_t endpoint = 58 + 47 + 17, partition = 10 + 3 * 6;
+    const size_t endpoint = 58 + 49 + 17, partition = 10 + 3 * 6;
     struct sherd_partition *p = &made->partitions[0];
 
     (void)state;
