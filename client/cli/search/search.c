@@ -18,6 +18,9 @@ enum {
     LIMIT_DEFAULT = 20,
     PAGE_MAX = 100,
     PAUSE_MS = 100, /* between looks at an index that is being built */
+    /* The gateway waits for the index and then for the cluster. The default limit for a request
+     * outlasts both, so that the gateway can say which of them has failed. */
+    REQUEST_MS = 3 * CLI_TIMEOUT_MS,
     URL_SIZE = 512,
     TARGET_SIZE = 16384,
     STATUS_OK = 200,
@@ -200,7 +203,8 @@ static int get_page(const struct search *s, const char *cursor, json_t **page)
 /* An index that is being built gets until the timeout to catch up. */
 static int get_first_page(struct search *s)
 {
-    uint64_t end_ms = cli_now_ms() + s->request.timeout_ms;
+    uint64_t given_ms = s->cli->options.timeout_ms;
+    uint64_t end_ms = cli_now_ms() + (given_ms != 0 ? given_ms : CLI_TIMEOUT_MS);
 
     for (;;) {
         json_t *page = NULL;
@@ -321,7 +325,7 @@ static int run(struct cli *cli)
     struct search s = {
         .cli = cli,
         .request = {.ca = o->ca,
-                    .timeout_ms = o->timeout_ms != 0 ? (uint32_t)o->timeout_ms : CLI_TIMEOUT_MS},
+                    .timeout_ms = o->timeout_ms != 0 ? (uint32_t)o->timeout_ms : REQUEST_MS},
         .limit = o->limit != 0 ? o->limit : LIMIT_DEFAULT,
     };
     int code = find_gateway(&s);

@@ -22,6 +22,7 @@ struct transfer {
     char *body;
     size_t size;
     bool has_refused_address, has_no_memory;
+    long sent_bytes; /* of the request */
     char error[CURL_ERROR_SIZE];
 };
 
@@ -101,6 +102,7 @@ static CURLcode perform(struct transfer *t, const struct cli_web_request *reques
         set_access(t, curl, request);
         code = t->perform(curl);
         t->get(curl, CURLINFO_RESPONSE_CODE, status);
+        t->get(curl, CURLINFO_REQUEST_SIZE, &t->sent_bytes);
         t->cleanup(curl);
     }
     free(url);
@@ -125,5 +127,9 @@ int cli_web_get(const struct cli *cli, const struct cli_web_request *request, lo
         return cli_fail(cli, CLI_USAGE,
                         "%s would get the password in clear text; beyond loopback, use https://",
                         request->gateway);
+    if (code == CURLE_OPERATION_TIMEDOUT && t.sent_bytes > 0)
+        return cli_report(cli, SHERD_TIMEOUT, NULL,
+                          "no answer in time; the gateway may still be waiting for the cluster. "
+                          "See 'sherd status', or raise --timeout");
     return cli_fail(cli, CLI_ENVIRONMENT, "the gateway %s: %s", request->gateway, t.error);
 }

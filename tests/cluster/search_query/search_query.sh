@@ -26,6 +26,15 @@ expect 0 sherd restore "$work/archive"
 expect 0 sherd ns show saved --json
 prints '"search":true'
 
+echo '== without a quorum, the error names the cluster'
+node kill 1
+node kill 2
+expect 5 sherd search --dir "$cluster" apple
+! grep -q gateway "$err" || fail "the error names the gateway"
+expect 5 sherd search --dir "$cluster" --timeout 1s apple
+expect 0 sherd cluster start --dir "$cluster"
+expect 0 sherd search --dir "$cluster" --timeout 60s apple
+
 gateway_up --http 127.0.0.1:0 --threads 2
 export HTTP_GATEWAY="$gateway" HTTP_SHERD="$sherd" HTTP_CLUSTER="$cluster" HTTP_WORK="$work"
 export PYTHONPATH="$PWD/tests/cluster/gateway/http:$PWD/tests/cluster/gateway/http_access"
