@@ -150,6 +150,7 @@ class Frame(Case):
         try:
             self.see("The gateway does not answer.", "[role=alert]")
             self.find(".stale .health")
+            self.assertTrue(self.named("Try again"))
             self.check_looks("gateway-gone")
         finally:
             local_cluster("up", "--gateway")

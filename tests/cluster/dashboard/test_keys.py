@@ -51,6 +51,7 @@ class Keys(Case):
         self.see("There is no such namespace")
         self.open("keys?cursor=*")
         self.see("'cursor' must come from an earlier page", ".failure")
+        self.assertEqual(self.named("Try again"), [])
 
     def test_odd_keys_are_read_changed_and_deleted(self):
         for key in ODD:

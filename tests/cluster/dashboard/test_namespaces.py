@@ -2,7 +2,7 @@
 import json
 import os
 
-from browser import Case, sherd
+from browser import Case, local_cluster, sherd
 from values import put
 
 
@@ -25,6 +25,13 @@ class Namespaces(Case):
         self.see("2+1 4 2 MiB 3 MiB 3 MiB (50%)", "[data-key=photos]")
         self.see("Saved against three copies: 3 MiB (50%)")
         self.check_looks("namespaces")
+        local_cluster("stop", 2)
+        try:
+            self.see("the saving is not known")
+            self.assertNotIn("Saved against", self.text())
+            self.assertEqual(self.text("[data-key=photos] [data-title=Saved]"), "–")
+        finally:
+            local_cluster("start", 2)
         self.click("photos")
         self.see("4 keys on this page")
 

@@ -12,6 +12,8 @@ export class ApiError extends Error {
     super(message);
     this.status = status; // 0 if there was no reply
     this.code = code;
+    // A refusal of the request itself, or a lost value, stays as it is however often one asks.
+    this.isPermanent = (status >= 400 && status < 500 && ![408, 429].includes(status)) || code === "LOST";
   }
 }
 

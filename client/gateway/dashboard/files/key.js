@@ -40,7 +40,7 @@ class KeyView {
         value = await readValue(this.ns, this.key, this.page.signal);
       } catch (error) {
         if (error.code !== "LOST") throw error;
-        return [failure(error, () => this.show()), h("div.row", this.deleteButton(null)), this.shardsCard()];
+        return [failure(error), h("div.row", this.deleteButton(null)), this.shardsCard()];
       }
       if (!value) return card(null, empty("This key has no value", "It may have been deleted, or have expired."));
       return [h("div.value-page", this.valueCard(value), properties(value)), this.shardsCard()];

@@ -8,9 +8,10 @@ import { badge, bar, card, empty, heading, link, notice, table, toast } from "./
 const REFRESH_MS = 3000;
 const COPIES = 3;
 
-// A code such as 1+3 takes more space than three copies, so the saving may be negative.
+// A code such as 1+3 takes more space than three copies, so the saving may be negative. It is not
+// known while shards are missing, because they would count as saved.
 function saving(space) {
-  if (!space?.stored_bytes) return "–";
+  if (!space?.exact || !space.stored_bytes) return "–";
   const copies = COPIES * space.stored_bytes;
   const saved = copies - space.held_bytes;
   return `${bytes(saved)} (${percent(Math.round(100 * saved / copies) / 100)})`;
@@ -20,7 +21,7 @@ function comparison(total) {
   const copies = COPIES * total.stored_bytes;
   const line = (label, size, tone) => [h("span", label),
     bar(size / Math.max(copies, total.held_bytes), label, tone), h("span.numeric", bytes(size))];
-  return total.stored_bytes > 0 && card(`Saved against three copies: ${saving(total)}`,
+  return total.exact && total.stored_bytes > 0 && card(`Saved against three copies: ${saving(total)}`,
     h("div.comparison", line("The values", total.stored_bytes, "info"),
       line("With their parity", total.held_bytes, "good"), line("As three copies", copies, "second")));
 }
@@ -73,8 +74,8 @@ export function render(page) {
     const rows = namespaces.map((ns) => ({ ...ns, space: du.namespaces.find(({ name }) => name === ns.name) }));
     if (rows.length === 0) return empty("There is no namespace that you may read");
     return [
-      !du.nodes.every((node) => node.answers) && notice("warn",
-        "Some nodes do not answer. Their shards are not counted, so the saving looks larger than it is."),
+      !du.total.exact && notice("warn", "Some shards are not counted, because a node is down or being " +
+        "rebuilt. Until they are, keys and sizes are estimates, and the saving is not known."),
       comparison(du.total), card(null, table(columns, rows, (ns) => ns.name))];
   });
 }

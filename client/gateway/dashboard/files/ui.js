@@ -62,15 +62,16 @@ export function empty(title, ...children) {
   return h("div.state.empty", h("strong", title), h("div", children));
 }
 
+// It offers `retry` only if another attempt may succeed.
 export function failure(error, retry) {
   return h("div.notice.bad.failure", { role: "alert" }, h("span", sentence(error.message)),
-    retry && h("button", { type: "button", onclick: retry }, "Try again"));
+    retry && !error.isPermanent && h("button", { type: "button", onclick: retry }, "Try again"));
 }
 
 const latestLoad = new WeakMap();
 
 // Fills `box` with what `produce` resolves to, with the loading state until then, and with the
-// error and a button to try again if it throws. The latest call for a box wins.
+// failure if it throws. The latest call for a box wins.
 export async function load(box, produce) {
   const ticket = {};
   let content;
