@@ -213,6 +213,7 @@ static unsigned status_of(enum sherd_outcome outcome)
     case SHERD_BAD_ARGUMENT:
     case SHERD_DISABLED:
     case SHERD_UNSUPPORTED: return MHD_HTTP_BAD_REQUEST;
+    case SHERD_NO_CREDIT: return MHD_HTTP_PAYMENT_REQUIRED;
     case SHERD_DENIED: return MHD_HTTP_FORBIDDEN;
     case SHERD_NOT_FOUND:
     case SHERD_NO_NAMESPACE: return MHD_HTTP_NOT_FOUND;
