@@ -27,8 +27,8 @@ expect 0 sherd ns show saved --json
 prints '"search":true'
 
 echo '== without a quorum, the error names the cluster'
-node kill 1
-node kill 2
+node stop 1
+node stop 2
 expect 5 sherd search --dir "$cluster" apple
 ! grep -q gateway "$err" || fail "the error names the gateway"
 expect 5 sherd search --dir "$cluster" --timeout 1s apple
