@@ -5,7 +5,7 @@
  * request until it gets an outcome other than TIMEOUT, NO_QUORUM or UNCERTAIN.
  *
  * A RESULT is one byte with the outcome, and then its content. After OK the content is a JSON
- * object (docs/accounting.md), except for BLOCKS. Otherwise it is a sentence that says why.
+ * object (docs/accounting.md), except for BLOCKS and PRICES. Otherwise it is a sentence that says why.
  *
  *   BAD_ARGUMENT   the request is malformed, or beyond a limit
  *   NOT_FOUND      there is no such tenant, namespace or node, or no ledger
@@ -39,6 +39,9 @@ enum sherd_account_action {
     /* height, limit -> blocks from that height on, each as a u32 size and its bytes. They are the
      * stored bytes, unchecked. There may be fewer than `limit`, but none only at the end. */
     SHERD_ACCOUNT_BLOCKS,
+    /* tenant, or one name in namespaces -> the prices of that tenant, of the one that pays for that
+     * namespace, or else of the cluster: u16 tenant (0: the cluster), u64 mib_hour, read, write. */
+    SHERD_ACCOUNT_PRICES,
     /* Commands. */
     SHERD_ACCOUNT_ON,     /* prices -> the state */
     SHERD_ACCOUNT_OFF,    /* -> the state */
