@@ -32,6 +32,8 @@ struct sherd_block {
 
 /* Reads the block at the start of `in`, and borrows from it. False if no whole block is there. */
 bool sherd_block_parse(struct sherd_bytes in, struct sherd_block *block);
+/* The same, and moves `rest` past the block. */
+bool sherd_block_next(struct sherd_bytes *rest, struct sherd_block *block);
 void sherd_block_hash(const struct sherd_block *block, const struct sherd_ledger_crypto *crypto,
                       uint8_t hash[SHERD_LEDGER_HASH_BYTES]);
 /* True if the key in the header signed `hash`, the block's hash. */

@@ -2,7 +2,7 @@
  *
  * Anyone may read the struct, but only entries change it. All accounts together always sum to zero.
  * Zeroed memory is the books of an empty ledger. The struct holds no pointers, so it may be copied.
- * It takes about 4 MiB, of which a small cluster touches little: get it from calloc().
+ * It takes about 5 MiB, of which a small cluster touches little: get it from calloc().
  */
 #ifndef SHERD_COORD_LEDGER_BOOKS_H
 #define SHERD_COORD_LEDGER_BOOKS_H
@@ -12,7 +12,7 @@
 enum {
     SHERD_BOOKS_CONTRACTS = 16, /* the newest of each tenant; the blocks have them all */
     SHERD_BOOKS_USERS_MAX = 1024,
-    SHERD_BOOKS_COMMANDS = 4096, /* the newest ids that are remembered */
+    SHERD_BOOKS_COMMANDS = 65536, /* the newest ids that are remembered */
 };
 
 /* What is wrong with an entry, a block or a chain. X(name, words that follow "block 7") */

@@ -140,6 +140,7 @@ struct sherd_ledger_entry {
         struct sherd_ledger_transfer transfer;
         struct sherd_ledger_reading reading;
         struct sherd_ledger_usage use;
+        uint8_t fields[sizeof(struct sherd_ledger_usage)]; /* any of these, for its layout */
     };
 };
 

@@ -23,6 +23,9 @@ struct sherd_ledger_prices {
     uint64_t read, write;
 };
 
+/* True if none exceeds SHERD_CREDITS_MAX. */
+bool sherd_price_are_valid(const struct sherd_ledger_prices *prices);
+
 /* The price of `quantity`, if `per` of it cost `price`. *carry is the remainder of earlier charges
  * with the same `per`, in units of 1/per credit. For storage, `per` is SHERD_MIB_HOUR_BYTE_MS. */
 bool sherd_price_charge(uint64_t price, sherd_wide quantity, uint64_t per, uint64_t *carry,
