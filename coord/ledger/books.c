@@ -2,6 +2,17 @@
 
 #include <string.h>
 
+const char *sherd_ledger_fault_name(enum sherd_ledger_fault fault)
+{
+    static const char *const names[] = {
+#define X(name, words) #name,
+        SHERD_LEDGER_FAULT_MAP(X)
+#undef X
+    };
+
+    return names[fault];
+}
+
 const char *sherd_ledger_fault_text(enum sherd_ledger_fault fault)
 {
     static const char *const texts[] = {

@@ -42,6 +42,7 @@ enum sherd_ledger_fault {
 #undef X
 };
 
+const char *sherd_ledger_fault_name(enum sherd_ledger_fault fault); /* "MISSING" */
 const char *sherd_ledger_fault_text(enum sherd_ledger_fault fault);
 
 struct sherd_books_contract {

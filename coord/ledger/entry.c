@@ -17,7 +17,7 @@ static const struct sherd_field signer[] = {
     F(signer, "certificate", BYTES, certificate),
 };
 static const struct sherd_field command[] = {
-    F(command, "id", NUMBER, id),
+    F(command, "id", ID, id),
     F(command, "user", TEXT, user),
 };
 static const struct sherd_field name[] = {
@@ -49,7 +49,7 @@ static const struct sherd_field transfer[] = {
 static const struct sherd_field reading[] = {
     F(reading, "node", NUMBER, node),
     F(reading, "namespace", NUMBER, ns),
-    F(reading, "start", NUMBER, start),
+    F(reading, "start", ID, start),
     F(reading, "reads", NUMBER, counters.reads),
     F(reading, "writes", NUMBER, counters.writes),
     F(reading, "deletes", NUMBER, counters.deletes),

@@ -15,6 +15,7 @@
 enum sherd_field_type {
     SHERD_FIELD_NUMBER,  /* of 1, 2, 4, 8 or 16 bytes; a signed one is taken as unsigned */
     SHERD_FIELD_NUMBERS, /* an array of uint64_t */
+    SHERD_FIELD_ID,      /* a uint64_t that is shown in hexadecimal */
     SHERD_FIELD_FLAG,    /* a bool */
     SHERD_FIELD_ACCOUNT, /* a uint8_t with an enum sherd_ledger_account_kind */
     SHERD_FIELD_REASON,  /* a uint8_t with an enum sherd_ledger_reason */
@@ -46,7 +47,7 @@ uint8_t *sherd_layout_put(uint8_t *at, const struct sherd_layout *layout, const 
 void sherd_layout_take(struct sherd_bytes_reader *in, const struct sherd_layout *layout,
                        void *record);
 
-/* The value of a field that is a single number, a flag, an account or a reason. */
+/* The value of a field that is one number of any type. */
 sherd_wide sherd_field_number(const struct sherd_field *field, const void *record);
 
 #endif
