@@ -2,6 +2,7 @@
 #include "client/api/nodes.h"
 
 #include <bsd/string.h>
+#include <ctype.h>
 #include <errno.h>
 #include <sherd/nodes.h>
 #include <stdlib.h>
@@ -23,6 +24,7 @@ static bool is_change(const struct sherd_question *q)
 /* A keeper that fails has a successor, which is asked if the request does no harm twice. */
 static void note_no_answer(struct sherd_question *q)
 {
+    q->was_lost = true;
     if (is_change(q)) q->outcome = SHERD_UNCERTAIN;
     if (q->node == SHERD_KEEPER && q->kind != SHERD_NAMESPACE)
         q->is_sent = false;
@@ -70,6 +72,7 @@ static void on_call_done(void *context, const struct sherd_answer *a)
     }
     if (a->body.size != 0) memcpy(q->text, a->body.data, a->body.size);
     q->text[a->body.size] = '\0';
+    q->text_size = a->body.size;
 }
 
 /* A change names its cluster and map, so it waits for a map. */
@@ -327,4 +330,31 @@ bool sherd_nodes_are_mostly_foreign(const struct sherd_client *c)
             own += sherd_engine_is_reachable(e, node);
     }
     return foreign > own;
+}
+
+/* Returns what follows the id, or NULL. */
+static const char *take_id(const char *text, unsigned long *out)
+{
+    static const char spaces[] = " \t\r\n";
+    char *end = NULL;
+
+    text += strspn(text, spaces);
+    if (!isdigit((unsigned char)*text)) return NULL;
+    *out = strtoul(text, &end, 10);
+    return *out < SHERD_NODES_MAX ? end + strspn(end, spaces) : NULL;
+}
+
+bool sherd_nodes_parse(const char *text, bool *out)
+{
+    do {
+        unsigned long first = 0, last;
+
+        text = take_id(text, &first);
+        last = first;
+        if (text && *text == '-') text = take_id(text + 1, &last);
+        if (!text || last < first || (*text != ',' && *text != '\0')) return false;
+        while (first <= last)
+            out[first++] = true;
+    } while (*text++ == ',');
+    return true;
 }

@@ -12,12 +12,14 @@ struct sherd_question {
     struct sherd_bytes body;
     bool is_pinned; /* a change that is meant for one map only; for another, DENIED with EPOCH */
     bool is_sent, done;
+    bool was_lost; /* it was sent at least once without getting an answer */
     uint64_t again_us;          /* it is not sent before this */
     uint64_t for_map;           /* of a change: the version that the keeper has named; 0: ours */
     enum sherd_outcome outcome; /* DENIED: another answer, or a refused key; see `reason` */
     uint8_t reason;
     uint64_t map_version; /* of SEALED; without an answer, the one that a change was sent for */
     char *text;           /* of STATS_ARE or RESULT; malloc'ed, the caller's */
+    size_t text_size;     /* without the closing zero */
 };
 
 /* All at once: each waits for its connection first, then for the answer. NO_QUORUM: neither came in
@@ -38,5 +40,9 @@ int sherd_nodes_await_map(struct sherd_client *c, uint64_t end_us);
 /* Whether more of the nodes' endpoints lead to servers of another cluster than to reachable servers
  * of this one. The client must have a map. */
 bool sherd_nodes_are_mostly_foreign(const struct sherd_client *c);
+
+/* Marks the nodes of a list such as "0,2,5-8", in SHERD_NODES_MAX flags. False: it is no such list.
+ */
+bool sherd_nodes_parse(const char *text, bool *out);
 
 #endif

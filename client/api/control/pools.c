@@ -1,6 +1,5 @@
 /* pools.c - what pools there are, and changes of them: the keeper makes these. */
 #include <bsd/string.h>
-#include <ctype.h>
 #include <errno.h>
 #include <sherd/pools.h>
 #include <stdio.h>
@@ -9,6 +8,7 @@
 
 #include "client/api/client.h"
 #include "client/api/control/judged_change.h"
+#include "client/api/nodes.h"
 #include "coord/membership/nodes.h"
 #include "coord/membership/pools.h"
 
@@ -34,32 +34,6 @@ static bool take_policy(const char *text, uint8_t *out)
     return false;
 }
 
-/* Returns what follows the id, or NULL. */
-static const char *take_id(const char *text, unsigned long *out)
-{
-    char *end = NULL;
-
-    text = skip_spaces(text);
-    if (!isdigit((unsigned char)*text)) return NULL;
-    *out = strtoul(text, &end, 10);
-    return *out < SHERD_NODES_MAX ? skip_spaces(end) : NULL;
-}
-
-static bool take_nodes(const char *text, bool out[SHERD_NODES_MAX])
-{
-    do {
-        unsigned long first = 0, last;
-
-        text = take_id(text, &first);
-        last = first;
-        if (text && *text == '-') text = take_id(text + 1, &last);
-        if (!text || last < first || (*text != ',' && *text != '\0')) return false;
-        while (first <= last)
-            out[first++] = true;
-    } while (*text++ == ',');
-    return true;
-}
-
 static bool take_spec(const char *name, const struct sherd_pool_spec *spec,
                       struct sherd_pool_change *change, struct sherd_member_result *out)
 {
@@ -74,7 +48,7 @@ static bool take_spec(const char *name, const struct sherd_pool_spec *spec,
         (void)snprintf(out->why, sizeof(out->why),
                        "the policy must be rendezvous, round-robin, random, least-used or "
                        "two-choices");
-    else if (spec->nodes ? !take_nodes(spec->nodes, change->nodes)
+    else if (spec->nodes ? !sherd_nodes_parse(spec->nodes, change->nodes)
                          : change->action == SHERD_POOL_CREATE)
         (void)snprintf(out->why, sizeof(out->why),
                        "a pool needs its nodes as ids from 0 to %d, such as 0,2,5-8",

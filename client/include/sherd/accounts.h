@@ -77,19 +77,41 @@ SHERD_API int sherd_credit_add(struct sherd_client *c, const char *tenant, uint6
 SHERD_API int sherd_settle(struct sherd_client *c, const char *tenant,
                            struct sherd_account_result *out);
 
+/* The transfers that concern a tenant, the newest first, from the blocks below `before_height` (0:
+ * from all). The member "next" is the height that gives older ones. `limit` may be 0. */
+SHERD_API int sherd_tenant_statement(struct sherd_client *c, const char *name,
+                                     uint64_t before_height, uint32_t limit,
+                                     struct sherd_account_result *out);
+
+struct sherd_ledger_blocks {
+    void *data; /* the blocks as they are stored, one after another; the caller frees */
+    size_t size, count;
+};
+
+/* Reads up to `limit` blocks (0: as many as one answer holds) from `height` on, without checking
+ * them. It reads none only at the end of the ledger. out->json stays NULL. */
+SHERD_API int sherd_ledger_read(struct sherd_client *c, uint64_t height, uint32_t limit,
+                                struct sherd_ledger_blocks *blocks,
+                                struct sherd_account_result *out);
+
+/* The namespace supplies what is 0 or NULL. */
 struct sherd_quote_spec {
     uint64_t size;      /* of the value, in bytes */
-    uint64_t ttl_ms;    /* 0: the value does not expire, and only the write is charged at once */
-    const char *code;   /* "4+2"; NULL: that of the client's namespace */
-    const char *tenant; /* whose contract applies; NULL: the cluster's prices */
+    uint64_t ttl_ms;    /* UINT64_MAX: it never expires, and the total is that of the write */
+    const char *code;   /* "4+2" */
+    const char *tenant; /* whose contract applies; without any, the cluster's prices do */
+    uint32_t ns;        /* by sherd_ns_find(); 0: the client's */
 };
 
 /* The price of writing one value and holding it until it expires. */
 SHERD_API int sherd_cost_quote(struct sherd_client *c, const struct sherd_quote_spec *spec,
                                struct sherd_account_result *out);
 
+enum { SHERD_COST_KEYS_MAX = 100000 };
+
 /* What a tenant's values cost to hold, key by key, for at most `limit` keys that begin with
- * `prefix`. This scans the tenant's namespaces, and needs the right to read them. */
+ * `prefix`. This scans the tenant's namespaces, and needs the right to read them. The tenant
+ * pays for these reads. */
 SHERD_API int sherd_cost_by_key(struct sherd_client *c, const char *tenant,
                                 struct sherd_bytes prefix, size_t limit,
                                 struct sherd_account_result *out);
