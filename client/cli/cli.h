@@ -104,6 +104,15 @@ enum cli_option {
     CLI_URL,
     CLI_CURSOR,
     CLI_CA,
+    CLI_PRICE_MIB_HOUR,
+    CLI_PRICE_READ,
+    CLI_PRICE_WRITE,
+    CLI_USERS,
+    CLI_NAMESPACES,
+    CLI_REFERENCE,
+    CLI_SIZE,
+    CLI_TENANT,
+    CLI_BY_KEY,
 };
 
 /* A set of options, with one bit for each. options.c asserts that it is wide enough. */
@@ -145,6 +154,10 @@ struct cli_options {
     const char *pool, *policy;              /* NULL: not given */
     const char *node_ids;                   /* the text of --nodes, which is a list for a pool */
     const char *search, *url, *cursor, *ca; /* NULL: not given */
+    const char *users, *namespace_list;     /* NULL: not given */
+    const char *reference, *tenant;         /* NULL: not given */
+    uint64_t price_mib_hour, price_read, price_write, size_bytes;
+    bool by_key;
     bool active;
     bool no_wait;
     struct cli_attributes attributes;

@@ -58,6 +58,13 @@ extern const struct cli_command cli_config_list, cli_config_get, cli_config_set,
 /* rebalance.c, whatif.c */
 extern const struct cli_command cli_rebalance_status, cli_rebalance_pause, cli_rebalance_resume;
 extern const struct cli_command cli_whatif_stop, cli_whatif_lose;
+/* accounting.c */
+extern const struct cli_command cli_accounting_on, cli_accounting_off, cli_accounting_show;
+/* tenant.c */
+extern const struct cli_command cli_tenant_create, cli_tenant_list, cli_tenant_show, cli_tenant_set;
+extern const struct cli_command cli_tenant_renew, cli_tenant_statement, cli_credit_add, cli_settle;
+/* cost.c */
+extern const struct cli_command cli_cost_quote, cli_cost_show;
 /* completion.c */
 extern const struct cli_command cli_completion;
 
