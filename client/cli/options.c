@@ -26,6 +26,7 @@ enum kind {
 
 enum { TIMEOUT_MS_MAX = 600000, WAIT_S_MAX = 86400, SHORT_HELP = 'h', SHORT_NS = 'n' };
 #define TTL_S_MAX UINT64_C(3153600000) /* 100 years */
+#define PRICE_MAX ((UINT64_C(1) << 53) - 1)
 
 /* Formatted by hand: clang-format would align the columns beyond 100. */
 /* clang-format off */
@@ -182,6 +183,23 @@ static const struct row {
                     "go on where an earlier search with the same query ended"},
     [CLI_CA] = {"ca", PATH, FIELD(ca), 0, 0, "FILE",
                 "trust this certificate authority (default: those of the system)"},
+    [CLI_PRICE_MIB_HOUR] = {"price-mib-hour", NUMBER, FIELD(price_mib_hour), 0, PRICE_MAX, "N",
+                            "credits for holding 1 MiB of shards for an hour"},
+    [CLI_PRICE_READ] = {"price-read", NUMBER, FIELD(price_read), 0, PRICE_MAX, "N",
+                        "credits for each read"},
+    [CLI_PRICE_WRITE] = {"price-write", NUMBER, FIELD(price_write), 0, PRICE_MAX, "N",
+                         "credits for each write"},
+    [CLI_USERS] = {"users", TEXT, FIELD(users), 0, 0, "LIST",
+                   "the tenant's users, who may use only its namespaces: NAME,..."},
+    [CLI_NAMESPACES] = {"namespaces", TEXT, FIELD(namespace_list), 0, 0, "LIST",
+                        "the namespaces that the tenant pays for: NAME,..."},
+    [CLI_REFERENCE] = {"reference", TEXT, FIELD(reference), 0, 0, "TEXT",
+                       "payments to a tenant with the same TEXT are entered once"},
+    [CLI_SIZE] = {"size", SIZE, FIELD(size_bytes), 0, SHERD_LARGE_MAX, "SIZE",
+                  "of the value, such as 1MiB"},
+    [CLI_TENANT] = {"tenant", TEXT, FIELD(tenant), 0, 0, "NAME",
+                    "use the prices of this tenant's contract"},
+    [CLI_BY_KEY] = {"by-key", FLAG, FIELD(by_key), 0, 0, "", "list what each value costs"},
 };
 /* clang-format on */
 
@@ -220,6 +238,12 @@ static const struct wording {
     {&cli_node_remove, CLI_WAIT, "TIME", "wait at most 2min, or so many seconds (default: no limit)"},
     {&cli_pool_create, CLI_NODES, "IDS", "the nodes of the pool, such as 0,2,5-8"},
     {&cli_pool_set, CLI_NODES, "IDS", "all nodes of the pool, such as 0,2,5-8"},
+    {&cli_tenant_create, CLI_NODES, "IDS", "the nodes that it contributes, such as 0,2,5-8"},
+    {&cli_tenant_set, CLI_NODES, "IDS", "all nodes that it contributes, such as 0,2,5-8"},
+    {&cli_tenant_statement, CLI_LIMIT, "N", "about so many transfers; a block is never split"},
+    {&cli_cost_quote, CLI_CODE, "K+M", "K data shards, M parity shards (default: the namespace's)"},
+    {&cli_cost_show, CLI_PREFIX, "TEXT", "only keys that begin with TEXT"},
+    {&cli_cost_show, CLI_LIMIT, "N", "stop after N keys (default: 1000)"},
     {&cli_get, CLI_OUT, "FILE", "write the value to FILE; -: to stdout (default)"},
     {&cli_scan, CLI_LIMIT, "N", "stop after N keys"},
     {&cli_search, CLI_LIMIT, "N", "stop after N hits (default: 20)"},
@@ -394,6 +418,13 @@ static void note_namespace(struct cli_options *options, const char *name)
     options->namespace_count++;
 }
 
+/* For these commands, --nodes is a list and not a count. */
+static bool takes_node_ids(const struct cli *cli)
+{
+    return cli->count > 0 &&
+           (strcmp(cli->words[0], "pool") == 0 || strcmp(cli->words[0], "tenant") == 0);
+}
+
 /* Takes one option or one word. 0, or an exit code. */
 static int take_next(struct cli *cli, int argc, char **argv, const struct option *longs)
 {
@@ -416,7 +447,7 @@ static int take_next(struct cli *cli, int argc, char **argv, const struct option
         if (row == &rows[CLI_NS]) note_namespace(&cli->options, optarg);
         if (row == &rows[CLI_NODES]) {
             cli->options.node_ids = optarg;
-            if (cli->count > 0 && strcmp(cli->words[0], "pool") == 0) return 0; /* not a count */
+            if (takes_node_ids(cli)) return 0;
         }
         return take(cli, row, optarg);
     }

@@ -1,5 +1,6 @@
 /* cli_cluster.c - the library's functions that client/cli uses, answered by the script. */
 #include <errno.h>
+#include <sherd/accounts.h>
 #include <sherd/async.h>
 #include <sherd/backup.h>
 #include <sherd/config.h>
@@ -477,6 +478,103 @@ int sherd_pool_describe(struct sherd_client *c, const char *name, enum sherd_out
     if (*outcome != SHERD_OK) return 0;
     *json = strdup(name ? "{\"nodes\":[{\"node\":1},{\"node\":2}]}" : "{\"pools\":[{}]}");
     return *json ? 0 : -ENOMEM;
+}
+
+int sherd_accounting_describe(struct sherd_client *c, struct sherd_account_result *out)
+{
+    SHERD_ASSERT(c != NULL);
+    *out = (struct sherd_account_result){.outcome = cli_world_outcome()};
+    if (out->outcome != SHERD_OK) return 0;
+    out->json = strdup("{\"height\":1,\"nodes\":[1],\"contracts\":[{}],\"tenants\":[{}],"
+                       "\"entries\":[{}],\"keys\":[{\"key\":\"k\",\"ttl_ms\":1}]}");
+    return out->json ? 0 : -ENOMEM;
+}
+
+int sherd_accounting_on(struct sherd_client *c, const struct sherd_price_list *prices,
+                        struct sherd_account_result *out)
+{
+    SHERD_ASSERT(prices != NULL);
+    return sherd_accounting_describe(c, out);
+}
+
+int sherd_accounting_off(struct sherd_client *c, struct sherd_account_result *out)
+{
+    return sherd_accounting_describe(c, out);
+}
+
+int sherd_tenant_describe(struct sherd_client *c, const char *name,
+                          struct sherd_account_result *out)
+{
+    (void)name;
+    return sherd_accounting_describe(c, out);
+}
+
+int sherd_tenant_set(struct sherd_client *c, const char *name, const struct sherd_tenant_spec *spec,
+                     struct sherd_account_result *out)
+{
+    SHERD_ASSERT(name != NULL && (spec->users || spec->namespaces || spec->nodes));
+    return sherd_accounting_describe(c, out);
+}
+
+int sherd_tenant_renew(struct sherd_client *c, const char *name,
+                       const struct sherd_price_list *prices, struct sherd_account_result *out)
+{
+    SHERD_ASSERT(name != NULL);
+    return sherd_accounting_on(c, prices, out);
+}
+
+int sherd_tenant_create(struct sherd_client *c, const char *name,
+                        const struct sherd_tenant_spec *spec, const struct sherd_price_list *prices,
+                        struct sherd_account_result *out)
+{
+    SHERD_ASSERT(spec != NULL);
+    return sherd_tenant_renew(c, name, prices, out);
+}
+
+int sherd_tenant_statement(struct sherd_client *c, const char *name, uint64_t before_height,
+                           uint32_t limit, struct sherd_account_result *out)
+{
+    (void)limit;
+    SHERD_ASSERT(name != NULL && before_height <= INT64_MAX);
+    return sherd_accounting_describe(c, out);
+}
+
+int sherd_credit_add(struct sherd_client *c, const char *tenant, uint64_t amount,
+                     const char *reference, struct sherd_account_result *out)
+{
+    (void)reference;
+    SHERD_ASSERT(tenant != NULL && amount != 0);
+    return sherd_accounting_describe(c, out);
+}
+
+int sherd_settle(struct sherd_client *c, const char *tenant, struct sherd_account_result *out)
+{
+    return sherd_tenant_describe(c, tenant, out);
+}
+
+int sherd_cost_quote(struct sherd_client *c, const struct sherd_quote_spec *spec,
+                     struct sherd_account_result *out)
+{
+    SHERD_ASSERT(spec->size <= SHERD_LARGE_MAX);
+    return sherd_accounting_describe(c, out);
+}
+
+int sherd_cost_by_key(struct sherd_client *c, const char *tenant, struct sherd_bytes prefix,
+                      size_t limit, struct sherd_account_result *out)
+{
+    SHERD_ASSERT(tenant != NULL && prefix.data != NULL && limit != 0);
+    return sherd_accounting_describe(c, out);
+}
+
+int sherd_ledger_read(struct sherd_client *c, uint64_t height, uint32_t limit,
+                      struct sherd_ledger_blocks *blocks, struct sherd_account_result *out)
+{
+    (void)height;
+    (void)limit;
+    SHERD_ASSERT(c != NULL);
+    *blocks = (struct sherd_ledger_blocks){0};
+    *out = (struct sherd_account_result){.outcome = cli_world_outcome()};
+    return 0;
 }
 
 int sherd_node_recover(struct sherd_client *c, uint16_t node, enum sherd_outcome *outcome)
