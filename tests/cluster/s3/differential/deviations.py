@@ -123,3 +123,19 @@ def repeated_prefix(request, ours, theirs):
     if request.query.get("delimiter", "/") == "/" or distinct == prefixes or "unfinished" in ours:
         return False
     return listed(ours, "prefixes") == distinct and listed(ours, "keys") == listed(theirs, "keys")
+
+
+@deviation
+def endless_prefix(request, ours, theirs):
+    """The next page begins after a common prefix. With a delimiter other than the slash, MinIO may
+    return the page of that prefix for ever, so only the pages up to it can be compared."""
+    if request.query.get("delimiter", "/") == "/" or "unfinished" not in theirs:
+        return False
+    pages = theirs["pages"]
+    first = pages.index(pages[-1])
+    is_stuck = len(pages) > first + 1 and all(page == pages[-1] for page in pages[first:])
+    if not is_stuck or not pages[-1]["prefixes"] or "unfinished" in ours:
+        return False
+    prefixes = listed(ours, "prefixes")
+    is_distinct = len(set(prefixes)) == len(prefixes)
+    return is_distinct and ours.get("pages", [])[: first + 1] == pages[: first + 1]
