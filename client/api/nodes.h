@@ -12,7 +12,7 @@ struct sherd_question {
     struct sherd_bytes body;
     bool is_pinned; /* a change that is meant for one map only; for another, DENIED with EPOCH */
     bool is_sent, done;
-    bool was_lost; /* it was sent at least once without getting an answer */
+    bool was_lost;              /* it was sent at least once without getting an answer */
     uint64_t again_us;          /* it is not sent before this */
     uint64_t for_map;           /* of a change: the version that the keeper has named; 0: ours */
     enum sherd_outcome outcome; /* DENIED: another answer, or a refused key; see `reason` */

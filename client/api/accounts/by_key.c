@@ -90,8 +90,9 @@ static bool on_key(void *context, const struct sherd_scanned *found)
     l->has_more = l->count == BATCH || l->listed + l->count == l->limit;
     if (l->has_more) return false;
     memcpy(l->keys[l->count], found->key.data, found->key.size);
-    l->ops[l->count] =
-        (struct sherd_op){.kind = SHERD_OP_LOOK, .key = {l->keys[l->count], found->key.size}};
+    l->ops[l->count] = (struct sherd_op){
+        .kind = SHERD_OP_LOOK, .key = {l->keys[l->count], found->key.size}
+    };
     l->count++;
     return true;
 }

@@ -20,8 +20,8 @@ static int resolve(struct sherd_client *c, const struct sherd_quote_spec *spec, 
     const struct sherd_map *map = NULL;
     int rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);
 
-    *out = (struct sherd_account_result){.outcome =
-                                             sherd_engine_map_outcome(sherd_client_engine(c))};
+    *out =
+        (struct sherd_account_result){.outcome = sherd_engine_map_outcome(sherd_client_engine(c))};
     if (rc < 0 || !map) return rc;
 
     uint32_t number = spec->ns != 0 ? sherd_ns_number(spec->ns) : sherd_client_namespace(c);

@@ -21,12 +21,12 @@ struct sherd_price_list {
 };
 
 struct sherd_account_result {
-    /* BAD_ARGUMENT: the request is malformed. NOT_FOUND: there is no such tenant, namespace, node or
-     * key. CONFLICT: accounting is off, or the accountant refuses. DENIED: the user may not do this.
-     * Nothing has changed after these four. UNCERTAIN: a change may have taken effect. */
+    /* BAD_ARGUMENT: the request is malformed. NOT_FOUND: there is no such tenant, namespace, node
+     * or key. CONFLICT: accounting is off, or the accountant refuses. DENIED: the user may not do
+     * this. Nothing has changed after these four. UNCERTAIN: a change may have taken effect. */
     enum sherd_outcome outcome;
     char why[512]; /* a sentence, or empty if the outcome says it all */
-    char *json;    /* an object, as `sherd ... --json` prints it; NULL unless OK; the caller frees */
+    char *json; /* an object, as `sherd ... --json` prints it; NULL unless OK; the caller frees */
 };
 
 /* Turns accounting on, or changes the prices that new contracts get. Reports as
