@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "coord/map/namespace.h"
+#include "coord/wire/account.h"
 
 _Static_assert(SHERD_PASSWORD_HASH_SIZE == crypto_hash_sha256_BYTES, "it is a SHA-256 hash");
 
@@ -64,6 +65,7 @@ const char *sherd_user_fault(const struct sherd_user *user)
 bool sherd_user_may(const struct sherd_user *user, enum sherd_role role, const char *ns)
 {
     if (user->role == SHERD_ROLE_NONE || user->role < role) return false;
+    if (ns && strcmp(ns, SHERD_LEDGER_NAMESPACE) == 0) return user->role >= SHERD_ROLE_ADMIN;
     for (size_t i = 0; i < user->ns_count; i++)
         if (strcmp(user->ns[i], ns && ns[0] ? ns : "default") == 0) return true;
     return user->ns_count == 0;

@@ -396,7 +396,7 @@ int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rul
     struct sherd_namespace_change wanted;
     int rc = describe(ns, SHERD_NAMESPACE_SET, (uint16_t)rules, &wanted);
 
-    if (rules == 0 || rules > SHERD_RULES_ALL) return -EINVAL;
+    if (rules == 0 || rules > SHERD_RULES_ALL || (rules & SHERD_RULE_TENANT)) return -EINVAL;
     if ((rules & SHERD_NS_ORDER) && ns->order == SHERD_NS_DEFAULT_ORDER) return -EINVAL;
     if (rc == 0) rc = find_pool(c, ns->pool, &wanted, outcome);
     if (rc < 0 || *outcome != SHERD_OK) return rc;

@@ -11,6 +11,7 @@
 #include "client/base/conf_values.h"
 #include "client/base/ns_json.h"
 #include "client/base/origin_url.h"
+#include "coord/wire/account.h"
 
 #define TTL_MS_MAX UINT64_C(3153600000000) /* 100 years */
 #define COUNT(a)   (sizeof(a) / sizeof((a)[0]))
@@ -309,6 +310,12 @@ const char *report_ns_refusal(const struct report_ns_change *c, const struct she
 {
     switch (outcome) {
     case SHERD_CONFLICT:
+        if (strcmp(ns->name, SHERD_LEDGER_NAMESPACE) == 0)
+            return "this namespace is the ledger's: only 'sherd accounting on' creates it, it "
+                   "cannot be dropped, and it takes no TTL, quota, size limit, origin or search";
+        if (c->action == REPORT_NS_DROP)
+            return "a tenant pays for this namespace; first take it from the tenant with 'sherd "
+                   "tenant set TENANT --namespaces ...'";
         if (c->action == REPORT_NS_CREATE) return "there is a namespace of this name";
         return "some writes may not have reached the origin; first set only --write through, and "
                "wait until 'sherd ns show' counts none";

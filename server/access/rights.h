@@ -17,6 +17,7 @@ struct sherd_rights {
     bool is_limited; /* to the namespaces in `ns`, of which there may be none */
     uint8_t ns_count;
     uint16_t ns[SHERD_USER_NS_MAX]; /* their ids */
+    uint16_t closed_ns;             /* the id of the ledger's, if the user may not use it; or 0 */
     uint8_t public_key[SHERD_CURVE_KEY_SIZE];
     char name[SHERD_USER_NAME_SIZE];
 };

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <sherd/async.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "client/api/completion.h"
@@ -13,6 +14,7 @@
 #include "client/api/snapshot/dumper.h"
 #include "client/base/clock.h"
 #include "coord/base/assert.h"
+#include "coord/wire/account.h"
 
 enum {
     BEGINNINGS_MAX = 6,
@@ -61,13 +63,11 @@ static int write_rules(struct backup *b, uint16_t place, const struct sherd_ns *
                                           });
 }
 
-static bool asks_for_disk(const struct backup *b, uint32_t number)
+static const struct sherd_namespace *in_map(const struct backup *b, uint32_t number)
 {
     const struct sherd_map *map = sherd_engine_map(sherd_client_engine(b->client));
-    const struct sherd_namespace *ns =
-        sherd_namespaces_numbered(&map->namespaces, (uint16_t)(number - 1));
 
-    return ns && ns->tier == SHERD_TIER_DISK;
+    return sherd_namespaces_numbered(&map->namespaces, (uint16_t)(number - 1));
 }
 
 static int add_namespace(struct backup *b, const struct sherd_ns *ns)
@@ -79,9 +79,14 @@ static int add_namespace(struct backup *b, const struct sherd_ns *ns)
 
     rc = sherd_ledger_check(&b->ledger, rc, outcome, ns->name);
     if (rc < 0) return rc;
+
+    const struct sherd_namespace *rules = in_map(b, *number);
+
     b->dumper.namespaces[place] = *ns;
     /* The list says MEMORY for any namespace of a cluster without disks. */
-    if (asks_for_disk(b, *number)) b->dumper.namespaces[place].tier = SHERD_NS_DISK;
+    if (rules && rules->tier == SHERD_TIER_DISK) b->dumper.namespaces[place].tier = SHERD_NS_DISK;
+    if (rules && rules->tenant != 0)
+        sherd_ledger_notice(&b->ledger, ns->name, "the archive has its data, but not its tenant");
     b->ledger.report->namespaces++;
     if (ns->engine == SHERD_NS_RAFT)
         sherd_ledger_notice(
@@ -92,6 +97,16 @@ static int add_namespace(struct backup *b, const struct sherd_ns *ns)
     return write_rules(b, place, &b->dumper.namespaces[place]);
 }
 
+static int leave_out_accounts(struct backup *b)
+{
+    static const char why[] = "the ledger is not backed up; save it with 'sherd ledger export'";
+
+    if (b->ledger.options->name_count != 0)
+        return sherd_ledger_fail(&b->ledger, SHERD_BAD_ARGUMENT, "%s", why);
+    sherd_ledger_notice(&b->ledger, SHERD_LEDGER_NAMESPACE, "%s", why);
+    return 0;
+}
+
 static int choose_namespaces(struct backup *b)
 {
     int rc = list_namespaces(b);
@@ -100,9 +115,13 @@ static int choose_namespaces(struct backup *b)
     for (size_t i = 0; rc == 0 && i < b->listed_count; i++) {
         const struct sherd_ns *ns = &b->listed[i];
 
-        if (b->ledger.options->name_count == 0 && ns->kind == SHERD_NS_CACHE)
+        if (!sherd_ledger_is_chosen(&b->ledger, ns->name)) continue;
+        /* It holds the authority's secret, and its blocks name this cluster's nodes. */
+        if (strcmp(ns->name, SHERD_LEDGER_NAMESPACE) == 0)
+            rc = leave_out_accounts(b);
+        else if (b->ledger.options->name_count == 0 && ns->kind == SHERD_NS_CACHE)
             sherd_ledger_notice(&b->ledger, ns->name, "a cache is left out unless it is named");
-        else if (sherd_ledger_is_chosen(&b->ledger, ns->name))
+        else
             rc = add_namespace(b, ns);
     }
     return rc;
