@@ -7,7 +7,7 @@
 enum {
     MAGIC_BYTES = sizeof(MAGIC) - 1,
     TAG_BYTES = sizeof(CERTIFICATE_TAG) - 1,
-    CERTIFIED_BYTES = TAG_BYTES + 8 + 2 + SHERD_LEDGER_KEY_BYTES,
+    CERTIFIED_BYTES = TAG_BYTES + 8 + SHERD_LEDGER_HASH_BYTES + 2 + SHERD_LEDGER_KEY_BYTES,
 };
 
 bool sherd_block_parse(struct sherd_bytes in, struct sherd_block *block)
@@ -79,30 +79,33 @@ size_t sherd_block_seal(uint8_t *out, size_t entries_size, const struct sherd_bl
 }
 
 static struct sherd_bytes certified_message(const struct sherd_ledger_signer *signer,
-                                            uint64_t cluster, uint8_t out[CERTIFIED_BYTES])
+                                            const struct sherd_block_header *header,
+                                            uint8_t out[CERTIFIED_BYTES])
 {
     uint8_t *at = sherd_bytes_put(out, (struct sherd_bytes){CERTIFICATE_TAG, TAG_BYTES});
 
-    at = sherd_bytes_put_u64(at, cluster);
+    at = sherd_bytes_put_u64(at, header->cluster);
+    at = sherd_bytes_put(at, (struct sherd_bytes){header->previous, sizeof(header->previous)});
     at = sherd_bytes_put_u16(at, signer->node);
     memcpy(at, signer->key, sizeof(signer->key));
     return (struct sherd_bytes){out, CERTIFIED_BYTES};
 }
 
-void sherd_block_certify(struct sherd_ledger_signer *signer, uint64_t cluster,
+void sherd_block_certify(struct sherd_ledger_signer *signer,
+                         const struct sherd_block_header *header,
                          const struct sherd_ledger_crypto *crypto, const uint8_t *authority_secret)
 {
     uint8_t message[CERTIFIED_BYTES];
 
-    crypto->sign(certified_message(signer, cluster, message), authority_secret,
-                 signer->certificate);
+    crypto->sign(certified_message(signer, header, message), authority_secret, signer->certificate);
 }
 
-bool sherd_block_is_certified(const struct sherd_ledger_signer *signer, uint64_t cluster,
+bool sherd_block_is_certified(const struct sherd_ledger_signer *signer,
+                              const struct sherd_block_header *header,
                               const struct sherd_ledger_crypto *crypto, const uint8_t *authority)
 {
     uint8_t message[CERTIFIED_BYTES];
 
-    return crypto->verify(certified_message(signer, cluster, message), authority,
+    return crypto->verify(certified_message(signer, header, message), authority,
                           signer->certificate);
 }

@@ -45,10 +45,14 @@ bool sherd_block_is_signed(const struct sherd_block *block,
 size_t sherd_block_seal(uint8_t *out, size_t entries_size, const struct sherd_block_header *header,
                         const struct sherd_ledger_crypto *crypto, const uint8_t *secret);
 
-/* Fills in signer->certificate: the authority's signature of the cluster, the node and the key. */
-void sherd_block_certify(struct sherd_ledger_signer *signer, uint64_t cluster,
+/* Fills in signer->certificate: the authority's signature of the node, the key and the block's
+ * place in the chain. It is valid only in that block, so a key that was replaced cannot use it
+ * again. */
+void sherd_block_certify(struct sherd_ledger_signer *signer,
+                         const struct sherd_block_header *header,
                          const struct sherd_ledger_crypto *crypto, const uint8_t *authority_secret);
-bool sherd_block_is_certified(const struct sherd_ledger_signer *signer, uint64_t cluster,
+bool sherd_block_is_certified(const struct sherd_ledger_signer *signer,
+                              const struct sherd_block_header *header,
                               const struct sherd_ledger_crypto *crypto, const uint8_t *authority);
 
 #endif

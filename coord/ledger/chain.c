@@ -12,11 +12,12 @@ static void open_block(struct sherd_books *books, const struct sherd_block_heade
 }
 
 static enum sherd_ledger_fault enter(struct sherd_books *books,
+                                     const struct sherd_block_header *header,
                                      const struct sherd_ledger_entry *entry,
                                      const struct sherd_ledger_crypto *crypto)
 {
     if (entry->kind == SHERD_ENTRY_SIGNER &&
-        !sherd_block_is_certified(&entry->signer, books->cluster, crypto, books->authority))
+        !sherd_block_is_certified(&entry->signer, header, crypto, books->authority))
         return SHERD_LEDGER_UNAUTHORISED;
     return sherd_books_enter(books, entry);
 }
@@ -40,14 +41,14 @@ static enum sherd_ledger_fault check_place(const struct sherd_books *books,
     return header->time_ms < books->time_ms ? SHERD_LEDGER_BACKDATED : SHERD_LEDGER_SOUND;
 }
 
-static enum sherd_ledger_fault enter_all(struct sherd_books *books, struct sherd_bytes entries,
+static enum sherd_ledger_fault enter_all(struct sherd_books *books, const struct sherd_block *block,
                                          const struct sherd_ledger_crypto *crypto)
 {
-    struct sherd_bytes_reader in = sherd_bytes_read(entries);
+    struct sherd_bytes_reader in = sherd_bytes_read(block->entries);
     struct sherd_ledger_entry entry;
 
     while (sherd_ledger_entry_take(&in, &entry)) {
-        enum sherd_ledger_fault fault = enter(books, &entry, crypto);
+        enum sherd_ledger_fault fault = enter(books, &block->header, &entry, crypto);
 
         if (fault != SHERD_LEDGER_SOUND) return fault;
     }
@@ -69,7 +70,7 @@ enum sherd_ledger_fault sherd_chain_accept(struct sherd_books *books, struct she
     enum sherd_ledger_fault fault = check_place(books, &parsed.header);
     if (fault != SHERD_LEDGER_SOUND) return fault;
     open_block(books, &parsed.header);
-    fault = enter_all(books, parsed.entries, crypto);
+    fault = enter_all(books, &parsed, crypto);
     if (fault != SHERD_LEDGER_SOUND) return fault;
     if (!sherd_books_may_sign(books, parsed.header.signer)) return SHERD_LEDGER_UNAUTHORISED;
     close_block(books, hash);
@@ -156,7 +157,7 @@ enum sherd_ledger_fault sherd_draft_add(struct sherd_draft *draft,
     if (block_size > draft->capacity || block_size > SHERD_BLOCK_BYTES_MAX)
         return SHERD_LEDGER_BLOCK_FULL;
 
-    enum sherd_ledger_fault fault = enter(draft->books, &decoded, draft->crypto);
+    enum sherd_ledger_fault fault = enter(draft->books, &draft->header, &decoded, draft->crypto);
     if (fault != SHERD_LEDGER_SOUND) return fault;
     memcpy(draft->buffer + SHERD_BLOCK_HEADER_BYTES + draft->entries_size, encoded, size);
     draft->entries_size += size;
