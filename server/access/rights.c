@@ -5,6 +5,7 @@
 #include "coord/base/client_id.h"
 #include "coord/map/decision.h"
 #include "coord/operation/chunk.h"
+#include "coord/wire/account.h"
 #include "coord/wire/origin.h"
 #include "coord/wire/raft.h"
 
@@ -43,6 +44,8 @@ static const struct rule requests[] = {
     [SHERD_RESERVE] = {"RESERVE",      SHERD_ROLE_READER, SERVER,    0},
  /* A report on a namespace of others is ignored (server/service/usage/activity.h). */
     [SHERD_USAGE] = {"USAGE",        SHERD_ROLE_READER, SERVER,    0},
+ /* The accountant checks each action against the sender's role and tenant. */
+    [SHERD_ACCOUNT] = {"ACCOUNT",      SHERD_ROLE_READER, SERVER,    0},
 
     [SHERD_PREPARE] = {"PREPARE",      SHERD_ROLE_WRITER, KEY_WRITE, 0},
     [SHERD_PROMISE] = {"PROMISE",      SHERD_ROLE_WRITER, KEY_WRITE, 0},
@@ -117,11 +120,16 @@ const char *sherd_rights_request_name(const struct sherd_request *r)
 void sherd_rights_init(struct sherd_rights *rights, const struct sherd_user *user,
                        const struct sherd_namespaces *namespaces)
 {
+    static const char ledger_name[SHERD_NAMESPACE_BYTES_MAX] = SHERD_LEDGER_NAMESPACE;
+    const struct sherd_namespace *ledger = sherd_namespaces_named(namespaces, ledger_name);
+
     /* Only gateways enforce a prefix, so such a user has no rights on the native port. */
     *rights = (struct sherd_rights){.role = user->prefix[0] ? SHERD_ROLE_NONE : user->role,
                                     .is_limited = user->ns_count != 0};
     memcpy(rights->public_key, user->public_key, sizeof(rights->public_key));
     memcpy(rights->name, user->name, sizeof(rights->name));
+    if (ledger && !sherd_user_may(user, SHERD_ROLE_READER, ledger->name))
+        rights->closed_ns = ledger->id;
     /* Names are unique in a map, so no more of them match than the user's record has. */
     for (uint16_t i = 0; rights->is_limited && i < namespaces->count; i++) {
         const struct sherd_namespace *ns = &namespaces->list[i];
@@ -133,7 +141,7 @@ void sherd_rights_init(struct sherd_rights *rights, const struct sherd_user *use
 
 bool sherd_rights_has_namespace(const struct sherd_rights *rights, uint16_t id)
 {
-    if (!rights->is_limited) return true;
+    if (!rights->is_limited) return id == 0 || id != rights->closed_ns;
     for (uint8_t i = 0; i < rights->ns_count; i++)
         if (rights->ns[i] == id) return true;
     return false;
@@ -193,10 +201,9 @@ static enum sherd_permission check_partition(const struct sherd_rights *rights,
                                              uint16_t partition)
 {
     const struct sherd_namespace *ns = sherd_namespaces_of_partition(namespaces, partition);
+    bool is_own = ns ? sherd_rights_has_namespace(rights, ns->id) : !rights->is_limited;
 
-    return !rights->is_limited || (ns && sherd_rights_has_namespace(rights, ns->id))
-               ? SHERD_PERMITTED
-               : SHERD_FOREIGN;
+    return is_own ? SHERD_PERMITTED : SHERD_FOREIGN;
 }
 
 /* A namespace that the map lacks may be a new one of this user. That is safe to permit, because
