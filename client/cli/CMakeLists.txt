@@ -1,5 +1,6 @@
 # The command line: `sherd`. It uses the public library, the roster, and the reader of the configuration.
-sherd_sources(sources . access accounts data admin archive control local search setup ../report)
+sherd_sources(sources . access accounts data admin archive control local search setup ../report
+  ../report/ledger ../../coord/ledger)
 add_executable(sherd_cli ${sources}
   ../access/credential.c
   ../access/roster.c ../base/conf.c ../base/conf_values.c

@@ -113,6 +113,8 @@ enum cli_option {
     CLI_SIZE,
     CLI_TENANT,
     CLI_BY_KEY,
+    CLI_AUTHORITY,
+    CLI_HEAD,
 };
 
 /* A set of options, with one bit for each. options.c asserts that it is wide enough. */
@@ -158,6 +160,7 @@ struct cli_options {
     const char *reference, *tenant;         /* NULL: not given */
     uint64_t price_mib_hour, price_read, price_write, size_bytes;
     bool by_key;
+    const char *authority, *head; /* NULL: not given */
     bool active;
     bool no_wait;
     struct cli_attributes attributes;

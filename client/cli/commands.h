@@ -65,6 +65,8 @@ extern const struct cli_command cli_tenant_create, cli_tenant_list, cli_tenant_s
 extern const struct cli_command cli_tenant_renew, cli_tenant_statement, cli_credit_add, cli_settle;
 /* cost.c */
 extern const struct cli_command cli_cost_quote, cli_cost_show;
+/* ledger.c */
+extern const struct cli_command cli_ledger_show, cli_ledger_export, cli_ledger_verify;
 /* completion.c */
 extern const struct cli_command cli_completion;
 

@@ -200,6 +200,10 @@ static const struct row {
     [CLI_TENANT] = {"tenant", TEXT, FIELD(tenant), 0, 0, "NAME",
                     "use the prices of this tenant's contract"},
     [CLI_BY_KEY] = {"by-key", FLAG, FIELD(by_key), 0, 0, "", "list what each value costs"},
+    [CLI_AUTHORITY] = {"authority", TEXT, FIELD(authority), 0, 0, "KEY",
+                       "fail unless this is the ledger's authority"},
+    [CLI_HEAD] = {"head", TEXT, FIELD(head), 0, 0, "HASH",
+                  "fail unless the ledger has the block with this hash"},
 };
 /* clang-format on */
 

@@ -53,7 +53,8 @@ sherd_add_fuzz(conf SOURCES ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_S
 # system that world_names.h names end in cli_world.c, or in fuzz_conf.c; the library is cli_cluster.c.
 set(cli ${PROJECT_SOURCE_DIR}/client/cli)
 sherd_sources(cli_sources ${cli} ${cli}/access ${cli}/data ${cli}/admin ${cli}/local
-  ${cli}/accounts ${cli}/archive ${cli}/control ${cli}/search ${cli}/setup ${PROJECT_SOURCE_DIR}/client/report)
+  ${cli}/accounts ${cli}/archive ${cli}/control ${cli}/search ${cli}/setup ${PROJECT_SOURCE_DIR}/client/report
+  ${PROJECT_SOURCE_DIR}/client/report/ledger)
 list(APPEND cli_sources
   ${PROJECT_SOURCE_DIR}/client/access/credential.c ${PROJECT_SOURCE_DIR}/client/base/origin_url.c
   ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c
