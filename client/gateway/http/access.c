@@ -149,6 +149,13 @@ static const char *namespace_of(const struct http_request *r)
     return *r->ns_name != '\0' ? r->ns_name : r->server->gateway->ns;
 }
 
+bool http_is_admin(const struct http_request *r)
+{
+    struct gateway *gateway = r->server->gateway;
+
+    return !gateway->users || gateway_users_has_role(gateway, &r->pass.login, SHERD_ROLE_ADMIN);
+}
+
 bool http_check_role(struct http_request *r, enum sherd_role role)
 {
     return obey(r, judge(r->server->gateway, &r->pass, role, NULL, http_text("")), role, "");

@@ -32,6 +32,9 @@ bool http_pass_is_valid(struct gateway *gateway, const struct http_pass *pass);
  * calls `again`, which is to repeat this call. A request waits only once. */
 bool http_sign_in(struct http_request *r, void (*again)(struct http_request *r));
 
+/* Unlike the checks below, this neither replies nor counts a refusal. */
+bool http_is_admin(const struct http_request *r);
+
 /* The others have replied with 401 or 403 if they return false. */
 
 /* Checks the role only. */

@@ -33,6 +33,14 @@ extern const struct http_handler http_drain_node, http_activate_node;
 extern const struct http_handler http_pause_rebalance, http_resume_rebalance;
 /* admin/local_nodes.c */
 extern const struct http_handler http_stop_node, http_kill_node, http_start_node;
+/* accounts/prices.c */
+extern const struct http_handler http_get_accounting, http_get_quote;
+/* accounts/tenants.c */
+extern const struct http_handler http_list_tenants, http_get_tenant, http_get_statement;
+/* accounts/payments.c */
+extern const struct http_handler http_add_credit, http_settle;
+/* accounts/blocks.c */
+extern const struct http_handler http_get_blocks;
 /* operations.c */
 extern const struct http_handler http_batch_get, http_batch_put, http_transact;
 extern const struct http_handler http_cache_get, http_cache_set;

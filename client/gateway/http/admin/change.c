@@ -25,7 +25,7 @@ bool http_change_is_allowed(struct http_request *r)
     return !obstacle || http_fail(r, MHD_HTTP_FORBIDDEN, "READ_ONLY", "%s", obstacle);
 }
 
-static bool copy_text(struct sherd_bytes text, char *out, size_t size)
+bool http_change_copy_text(struct sherd_bytes text, char *out, size_t size)
 {
     if (text.size >= size || (text.size != 0 && memchr(text.data, '\0', text.size))) return false;
     if (text.size != 0) memcpy(out, text.data, text.size);
@@ -35,7 +35,7 @@ static bool copy_text(struct sherd_bytes text, char *out, size_t size)
 
 bool http_change_read_name(struct http_request *r, char *out, size_t size, const char *rule)
 {
-    return copy_text(http_view(&r->key), out, size) ||
+    return http_change_copy_text(http_view(&r->key), out, size) ||
            http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT", "%s", rule);
 }
 
@@ -64,7 +64,7 @@ bool http_change_read_member(struct http_request *r, const char *name, char *roo
         text = http_text(digits);
     }
     *out = room;
-    return (text.data && copy_text(text, room, size)) ||
+    return (text.data && http_change_copy_text(text, room, size)) ||
            http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
                      "%s must be a string of fewer than %zu bytes, a whole number or a boolean",
                      name, size);

@@ -12,6 +12,9 @@
 /* Returns the sentence that says why this gateway makes no changes, or NULL if it does. */
 const char *http_change_obstacle(const struct gateway *gateway);
 
+/* Copies text with a closing zero. Returns false if it does not fit, or holds a zero. */
+bool http_change_copy_text(struct sherd_bytes text, char *out, size_t size);
+
 /* These have replied with an error if they return false. */
 
 bool http_change_is_allowed(struct http_request *r);

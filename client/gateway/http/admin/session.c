@@ -23,10 +23,8 @@ static void run(struct http_request *r)
     }
 
     bool has_users = gateway->users != NULL;
-    const char *why_not =
-        !has_users || gateway_users_has_role(gateway, &r->pass.login, SHERD_ROLE_ADMIN)
-            ? http_change_obstacle(gateway)
-            : "only an administrator can change the cluster";
+    const char *why_not = http_is_admin(r) ? http_change_obstacle(gateway)
+                                           : "only an administrator can change the cluster";
     bool can_write =
         !has_users || gateway_users_has_role(gateway, &r->pass.login, SHERD_ROLE_WRITER);
     json_t *json =
