@@ -15,6 +15,8 @@ const PAGES = [
   { name: "keys", title: "Keys" },
   { name: "key", title: "Key", under: "keys" },
   { name: "namespaces", title: "Namespaces" },
+  { name: "accounts", title: "Accounts" },
+  { name: "tenant", title: "Tenant", under: "accounts" },
   { name: "pools", title: "Pools", isForAdmins: true },
   { name: "settings", title: "Settings", isForAdmins: true },
 ];

@@ -3,7 +3,7 @@
 import { SPAN_MS, chart } from "./chart.js";
 import { fill, h } from "./dom.js";
 import { bytes, compact, count, duration, micros, percent, plural, sentence } from "./format.js";
-import { badge, bar, facts, heading, link, notice } from "./ui.js";
+import { badge, bar, facts, heading, link, notice, tile } from "./ui.js";
 
 const INTERVAL_MS = 2000;
 const PROBLEMS_SHOWN = 5;
@@ -60,11 +60,6 @@ function health({ verdict, verdict_text: text, problems, next_steps: steps, warn
     h("div.grid",
       facts([["Data", text.data], ["Reads", text.reads], ["Writes", text.writes]]),
       list("Why", problems), list("What to do", steps), list("Warnings", warnings)));
-}
-
-function tile(title, value, note) {
-  return h("section.card.tile", { "aria-label": title },
-    h("h2", title), h("strong", value), h("small", note));
 }
 
 // Only the nodes that answer count towards the held bytes, so an outage would look like a saving.

@@ -19,6 +19,11 @@ export function card(title, ...children) {
   return h("section.card", title && h("h2", title), children);
 }
 
+export function tile(title, value, note) {
+  return h("section.card.tile", { "aria-label": title },
+    h("h2", title), h("strong", value), h("small", note));
+}
+
 // A tone is "good", "warn", "bad", "info" or nothing.
 export function badge(text, tone) {
   return h("span.badge", { class: tone }, text);
