@@ -161,6 +161,7 @@ static const char *remedy_of(const struct cli *cli, enum sherd_outcome outcome)
         return ": a raft namespace has no transactions, watches or 'explain', and one that writes "
                "to "
                "an origin has no transactions of several keys";
+    case SHERD_NO_CREDIT: return "; an administrator pays in with 'sherd credit add TENANT N'";
     case SHERD_FULL:
         if (is_in_raft(cli)) return "; delete something, or raise etcd's quota";
         return "; delete something, raise the quota, or add memory or disk (see 'sherd du')";

@@ -195,6 +195,8 @@ static void on_write_dead(struct sherd_turn *t)
         sherd_op_finish(t, SHERD_DENIED);
     } else if (w->reason == SHERD_REASON_DISABLED) {
         sherd_op_finish(t, SHERD_DISABLED);
+    } else if (w->reason == SHERD_REASON_NO_CREDIT) {
+        sherd_op_finish(t, SHERD_NO_CREDIT);
     } else if (w->reason == SHERD_REASON_FULL && !may_wait_for_room(t)) {
         sherd_op_finish(t, SHERD_FULL);
     } else if (w->reason == SHERD_REASON_DAMAGED && !may_send_again(op)) {

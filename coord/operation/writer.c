@@ -161,7 +161,7 @@ void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
     w->acked = w->contested = w->stale = w->abort_stale = w->confirmed = 0;
     w->outvoted = w->is_home_lost = false;
     w->reason = SHERD_REASON_NONE;
-    w->full = w->ahead = w->damaged = w->denied = 0;
+    w->full = w->unpaid = w->ahead = w->damaged = w->denied = 0;
     w->max = SHERD_BALLOT_ZERO;
     await_acks(w, env);
     sherd_effects_send(out, SHERD_PREPARE, w->holders & ~w->dead, 0);
@@ -169,7 +169,8 @@ void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
 
 static void note_reason(struct sherd_writer *w, uint32_t bit, uint8_t reason)
 {
-    if (reason == SHERD_REASON_FULL)
+    if (reason == SHERD_REASON_NO_CREDIT) w->unpaid |= bit;
+    if (reason == SHERD_REASON_FULL || reason == SHERD_REASON_NO_CREDIT)
         w->full |= bit;
     else if (reason == SHERD_REASON_CLOCK)
         w->ahead |= bit;
@@ -187,7 +188,8 @@ static void judge_reason(struct sherd_writer *w)
 {
     if (!is_enough(w, w->voters)) return; /* a lock for which too many are learning */
     if (!is_enough(w, ~(w->damaged & w->voters))) w->reason = SHERD_REASON_DAMAGED;
-    if (!is_enough(w, ~(w->full & w->voters))) w->reason = SHERD_REASON_FULL;
+    if (!is_enough(w, ~(w->full & w->voters)))
+        w->reason = w->unpaid & w->voters ? SHERD_REASON_NO_CREDIT : SHERD_REASON_FULL;
     if (!is_enough(w, ~(w->ahead & w->voters))) w->reason = SHERD_REASON_CLOCK;
 }
 

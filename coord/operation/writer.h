@@ -57,6 +57,7 @@ struct sherd_writer {
     uint32_t abort_stale;    /* answered STALE to the ABORT: proves nothing */
     uint32_t confirmed;      /* answered the COMMIT */
     uint32_t full, ahead;    /* refused for want of room, for their clock */
+    uint32_t unpaid;         /* of `full`: refused for want of credit instead */
     uint32_t contested;      /* refused for another writer, or for a newer epoch */
     uint32_t damaged;        /* refused a shard that came damaged */
     uint32_t denied;         /* refused for lack of rights */

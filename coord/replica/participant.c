@@ -312,13 +312,16 @@ static void on_prepare(struct step *s)
     bool finishes = (s->r->flags & SHERD_ONE_SHOT) != 0;
     bool has_expect = (s->r->flags & SHERD_WITH_EXPECT) != 0;
     bool has_room = s->env->room || s->env->frees_room;
-    if (finishes && has_expect && has_room) drop_if(s, is_spare); /* then there is a place */
+    if (finishes && has_expect && has_room && !s->env->lacks_credit)
+        drop_if(s, is_spare);      /* then there is a place */
     if (!finishes && is_locked(s)) /* who finishes has seen that it cannot be committed */
         nack_for_good(s, SHERD_REASON_LOCKED);
     else if (!finishes && has_expect && !meets_expect(s))
         nack_for_good(s, SHERD_REASON_VERSION);
     else if (is_crowded(s))
         nack_for_good(s, SHERD_REASON_UNDECIDED);
+    else if (s->env->lacks_credit)
+        nack(s, SHERD_REASON_NO_CREDIT); /* no record: nobody would pay for it */
     else if (!has_room)
         nack(s, SHERD_REASON_FULL); /* no record either: there is no room for that */
     else

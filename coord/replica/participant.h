@@ -24,13 +24,14 @@ struct sherd_participant_env {
     struct sherd_ballot forgotten; /* up to its epoch and clock, tombstones may have been dropped */
     struct sherd_fence fence;
     bool voter;
-    bool clean;       /* no older epoch open, no slot learning: tombstones may go (PROTOCOL 8) */
-    bool room;        /* the store has room for this request's shard, or for the key's bounds */
-    bool frees_room;  /* it needs none unless it is refused: a delete, or what may lead to one */
-    bool damaged;     /* this request's shard does not fit its CRC */
-    bool is_suspect;  /* an INSERT replaces the shard that is held: a reader found it wrong */
-    bool sheds;       /* little room: this node's parity of a cache may go (SHED) */
-    uint32_t holders; /* slots of the partition that have a holder */
+    bool clean;        /* no older epoch open, no slot learning: tombstones may go (PROTOCOL 8) */
+    bool room;         /* the store has room for this request's shard, or for the key's bounds */
+    bool frees_room;   /* it needs none unless it is refused: a delete, or what may lead to one */
+    bool lacks_credit; /* the tenant's budget does not cover this PREPARE */
+    bool damaged;      /* this request's shard does not fit its CRC */
+    bool is_suspect;   /* an INSERT replaces the shard that is held: a reader found it wrong */
+    bool sheds;        /* little room: this node's parity of a cache may go (SHED) */
+    uint32_t holders;  /* slots of the partition that have a holder */
 };
 
 /* What changed in the record; bits are indices of record->entries as they were loaded. */

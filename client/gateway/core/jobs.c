@@ -69,7 +69,8 @@ static bool stays(const struct gateway_batch *batch, struct gateway_job *job,
 {
     /* After an uncertain write, a job that ran again could see the change of a job behind it. */
     if (outcome == SHERD_OK || outcome == SHERD_UNCERTAIN || batch->job_count == 1) return false;
-    if (outcome == SHERD_TOO_BIG || outcome == SHERD_FULL || outcome == SHERD_LOST)
+    if (outcome == SHERD_TOO_BIG || outcome == SHERD_FULL || outcome == SHERD_NO_CREDIT ||
+        outcome == SHERD_LOST)
         job->is_solo = true;
     return job->is_solo || (batch->has_run && !job->has_changed);
 }

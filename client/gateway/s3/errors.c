@@ -31,6 +31,7 @@ enum s3_error s3_error_of(enum sherd_outcome outcome)
     case SHERD_TOO_BIG: return S3_ENTITY_TOO_LARGE;
     case SHERD_BAD_ARGUMENT: return S3_INVALID_ARGUMENT;
     case SHERD_FULL: return S3_STORAGE_FULL;
+    case SHERD_NO_CREDIT: return S3_NO_CREDIT;
     case SHERD_NO_MEMORY: return S3_SLOW_DOWN;
     case SHERD_DISABLED:
     case SHERD_UNSUPPORTED: return S3_NOT_IMPLEMENTED;

@@ -51,6 +51,7 @@
     X(SHA256_MISMATCH, "XAmzContentSHA256Mismatch", 400, "The body does not match x-amz-content-sha256.") \
     X(SIGNATURE_DOES_NOT_MATCH, "SignatureDoesNotMatch", 403, "The signature does not match. Check the secret key.") \
     X(SLOW_DOWN, "SlowDown", 503, "The gateway has reached its limit for memory. Try again.") \
+    X(NO_CREDIT, "PaymentRequired", 402, "The bucket's tenant has too little credit for this write.") \
     X(STORAGE_FULL, "InsufficientStorage", 507, "The cluster is full, or the namespace has reached its quota.")
 /* clang-format on */
 

@@ -2,10 +2,12 @@
 
 from ._declarations import VERSION as __version__
 from .client import Client
-from .errors import Conflict, Denied, Error, Full, Lost, NotFound, TooBig, Unavailable, Uncertain
+from .errors import (
+    Conflict, Denied, Error, Full, Lost, NoCredit, NotFound, TooBig, Unavailable, Uncertain,
+)
 from .transaction import Transaction
 
 __all__ = [
-    "Client", "Transaction", "Error", "Conflict", "Denied", "Full", "Lost", "NotFound", "TooBig",
-    "Unavailable", "Uncertain",
+    "Client", "Transaction", "Error", "Conflict", "Denied", "Full", "Lost", "NoCredit", "NotFound",
+    "TooBig", "Unavailable", "Uncertain",
 ]

@@ -38,6 +38,10 @@ class Full(Error):
     """The nodes have no space for the value."""
 
 
+class NoCredit(Error):
+    """The namespace's tenant has too little credit for the write. Nothing was written."""
+
+
 class Lost(Error):
     """More shards are lost than the code can rebuild."""
 
@@ -55,6 +59,7 @@ _CLASSES = {
     "TIMEOUT": Unavailable,
     "DENIED": Denied,
     "FULL": Full,
+    "NO_CREDIT": NoCredit,
     "LOST": Lost,
     "TOO_BIG": TooBig,
 }

@@ -37,7 +37,7 @@ struct sherd_bytes {
     X(UNSUPPORTED, 2, "the namespace's engine does not support this operation")                 \
     X(DISABLED, 3, "nothing changed: transactions are turned off by enable_transactions")       \
     X(ORIGIN_FAILED, 5, "the namespace's origin is down, too slow, or answers with an error")   \
-    X(NO_CREDIT, 5, "nothing changed: the namespace's tenant has no credit for this write")
+    X(NO_CREDIT, 3, "nothing changed: the namespace's tenant has no credit for this write")
 
 enum sherd_outcome {
 #define X(name, code, text) SHERD_##name,

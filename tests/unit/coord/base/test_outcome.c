@@ -37,6 +37,7 @@ static const struct row {
     {"UNSUPPORTED",   18, 2, "engine"             },
     {"DISABLED",      19, 3, "enable_transactions"},
     {"ORIGIN_FAILED", 20, 5, "origin"             },
+    {"NO_CREDIT",     21, 3, "nothing changed"    },
 };
 
 static void run_row(void **state)
