@@ -24,6 +24,7 @@ static void count_nack(struct sherd_key_requests *k, uint8_t reason)
     case SHERD_REASON_UNDECIDED: k->counters->undecided_limit++; break;
     case SHERD_REASON_DIFFERENT: k->counters->different_value++; break;
     case SHERD_REASON_DAMAGED: k->counters->damaged++; break;
+    case SHERD_REASON_NO_CREDIT:
     case SHERD_REASON_NONE: break;
     default: k->counters->bad_request++; break;
     }
@@ -230,9 +231,30 @@ static zmq_msg_t *frame_of(struct sherd_store *store, const struct source *sourc
     return e->shard.data && e->handle ? store->ops->frame(store, e->handle) : NULL;
 }
 
+/* Tells the participant whether the request has credit. False: it must wait for a budget. */
+static bool find_credit(struct sherd_key_requests *k, struct sherd_metering *metering,
+                        const struct sherd_record *record, struct sherd_participant_env *env)
+{
+    metering->ns = sherd_meter_find(k->meter, metering->request->partition);
+    if (!metering->ns) return true;
+
+    enum sherd_credit_verdict verdict = sherd_meter_begin(k->meter, metering, record);
+
+    env->lacks_credit = verdict == SHERD_CREDIT_LACKS;
+    return verdict != SHERD_CREDIT_WAIT;
+}
+
+static void count_store_failure(struct sherd_key_requests *k, int rc)
+{
+    if (rc == -ENOMEM)
+        k->counters->no_memory++;
+    else
+        k->counters->store_fault++;
+}
+
 /* Returns whether it was acknowledged. */
-static bool on_key(struct sherd_key_requests *k, struct sherd_request *r, bool is_local,
-                   zmq_msg_t *frame, struct sherd_router_reply *reply)
+static bool on_key(struct sherd_key_requests *k, struct sherd_request *r,
+                   struct sherd_requester from, zmq_msg_t *frame, struct sherd_router_reply *reply)
 {
     const struct sherd_partition_state *state = &k->partitions->states[r->partition];
     struct sherd_store *store = sherd_stores_of(k->stores, r->partition);
@@ -243,7 +265,8 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
         .clean = state->clean,
         .holders = state->holders,
         .damaged = brings_damage(r),
-        .is_suspect = is_local && sherd_suspects_has(&k->records->suspicion.suspects, r->key_hash),
+        .is_suspect =
+            from.is_local && sherd_suspects_has(&k->records->suspicion.suspects, r->key_hash),
         .sheds = r->kind == SHERD_SHED && sherd_parity_is_shed(k->parity, r->partition),
     };
     bool may_commit = r->kind == SHERD_COMMIT || r->kind == SHERD_INSERT;
@@ -255,30 +278,35 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     zmq_msg_t *framed[SHERD_ENTRIES_MAX];
     struct sherd_cached cached;
     struct source source = {0};
+    struct sherd_metering metering;
     enum sherd_space space;
     int rc;
 
     if (load_record(k, r, &key, &record, &source) < 0) return false;
+    metering.request = r;
+    metering.is_operator = from.is_operator;
+    if (!find_credit(k, &metering, &record, &env)) {
+        sherd_replies_add_small(k->replies, r, SHERD_STALE, SHERD_REASON_SEALING, reply);
+        return false;
+    }
     sherd_collect_fill_env(state, r->key, &env);
     if (must_load_shards(k, r))
         reply->checked_bytes += sherd_entries_shard_bytes(record.entries, record.count);
     if (r->kind == SHERD_READ && (r->flags & SHERD_SUSPECT) && record.count > 0)
         sherd_records_note_suspect(k->records, &key);
     if (r->kind == SHERD_SETTLE) sherd_asked_keys_add(&k->queues->asked, r->key, &record);
-    space = find_space(k, r, &record, &env);
+    /* A cache evicts nothing for a write that will be refused. */
+    space = env.lacks_credit ? SHERD_SPACE_NONE : find_space(k, r, &record, &env);
     cached = sherd_caches_find(k->caches, &key, &record);
     if (is_watched) before = record;
     if (may_commit) stood = sherd_last_commit_of(&record);
     sherd_participant_step(&env, r, &record, &change, &answer);
     if (answer.entry_count > 0) answer.flags |= source.flags;
     if (sherd_change_is_any(&change) && (rc = keep_change(k, &key, &record, &change, frame)) < 0) {
-        /* not stored, so not answered: the sender's deadline decides */
-        if (rc == -ENOMEM)
-            k->counters->no_memory++;
-        else
-            k->counters->store_fault++;
+        count_store_failure(k, rc); /* not stored, so not answered: the sender's deadline decides */
         return false;
     }
+    if (metering.ns) sherd_meter_end(k->meter, &metering, &record, &change, &answer);
     sherd_history_note(&k->contention->history, r, &change);
     if (r->kind == SHERD_PREPARE)
         answer.flags |= sherd_key_queue_flags(&k->contention->queue, r->key_hash, r->ballot.client);
@@ -306,7 +334,7 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
 bool sherd_key_requests_serve_quietly(struct sherd_key_requests *k, struct sherd_request *r,
                                       struct sherd_router_reply *reply)
 {
-    return on_key(k, r, false, NULL, reply);
+    return on_key(k, r, (struct sherd_requester){.is_operator = true}, NULL, reply);
 }
 
 static void on_recall(struct sherd_key_requests *k, const struct sherd_request *r,
@@ -333,8 +361,9 @@ static bool fits_reply(const struct sherd_key_requests *k, const struct sherd_re
     return reply->buffer.size <= SHERD_REPLY_FULL_BYTES && sherd_router_reply_allows(reply, 0);
 }
 
-void sherd_key_requests_serve(struct sherd_key_requests *k, struct sherd_request *r, bool is_local,
-                              zmq_msg_t *frame, struct sherd_router_reply *reply)
+void sherd_key_requests_serve(struct sherd_key_requests *k, struct sherd_request *r,
+                              struct sherd_requester from, zmq_msg_t *frame,
+                              struct sherd_router_reply *reply)
 {
     if (r->kind == SHERD_RECALL) {
         on_recall(k, r, reply);
@@ -344,7 +373,7 @@ void sherd_key_requests_serve(struct sherd_key_requests *k, struct sherd_request
                sherd_backups_hold_back(k->backups, r, k->clock->now_ms)) {
         sherd_replies_add_small(k->replies, r, SHERD_STALE, SHERD_REASON_SEALING, reply);
     } else if (fits_reply(k, r, reply)) {
-        if (on_key(k, r, is_local, frame, reply) && r->kind == SHERD_PREPARE)
+        if (on_key(k, r, from, frame, reply) && r->kind == SHERD_PREPARE)
             sherd_backups_note_write(k->backups, r);
     } else {
         k->counters->reply_full++;

@@ -10,6 +10,7 @@
 #include "server/cache/caches.h"
 #include "server/cache/eviction.h"
 #include "server/common/signals.h"
+#include "server/meter/meter.h"
 #include "server/node/counters.h"
 #include "server/node/local_clock.h"
 #include "server/node/metadata.h"
@@ -42,10 +43,17 @@ struct sherd_key_requests {
     struct sherd_changes *changes;
     struct sherd_backups *backups;
     struct sherd_large_values *large;
+    struct sherd_meter *meter;
     struct sherd_replies *replies;
     struct sherd_contention *contention;
     struct sherd_counters *counters;
     struct sherd_signals *signals;
+};
+
+/* Who has sent a request. */
+struct sherd_requester {
+    bool is_local;    /* this node's background thread */
+    bool is_operator; /* see server/meter/meter.h */
 };
 
 /* Sets key_hash (0 before the first map) of at most SHERD_SERVICE_GROUP requests before they are
@@ -59,8 +67,9 @@ void sherd_key_requests_place(const struct sherd_key_requests *k, struct sherd_r
 
 /* Serves a request whose partition is in the current epoch. `frame` is the frame of its shard, or
  * NULL; it is moved from if the shard is kept. */
-void sherd_key_requests_serve(struct sherd_key_requests *k, struct sherd_request *r, bool is_local,
-                              zmq_msg_t *frame, struct sherd_router_reply *reply);
+void sherd_key_requests_serve(struct sherd_key_requests *k, struct sherd_request *r,
+                              struct sherd_requester from, zmq_msg_t *frame,
+                              struct sherd_router_reply *reply);
 
 /* Serves a request without an id, for one key of a batch. Returns whether it was acknowledged. */
 bool sherd_key_requests_serve_quietly(struct sherd_key_requests *k, struct sherd_request *r,

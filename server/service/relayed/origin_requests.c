@@ -48,6 +48,21 @@ static void follow_map(struct sherd_origin_requests *q)
     q->retry_ms = q->clock->now_ms + RETRY_MS;
 }
 
+/* The agent writes to the origin before the cache, so the cache's refusal would come too late. */
+static enum sherd_outcome check_credit(struct sherd_origin_requests *q,
+                                       const struct sherd_namespace *ns,
+                                       const struct sherd_origin_request *r)
+{
+    if (r->operation != SHERD_ORIGIN_WRITE || r->kind == SHERD_OP_DELETE ||
+        r->kind == SHERD_OP_REMOVE || r->kind == SHERD_OP_TAKE)
+        return SHERD_OK;
+
+    enum sherd_credit_verdict verdict = sherd_meter_judge(q->meter, ns);
+
+    if (verdict == SHERD_CREDIT_LACKS) return SHERD_NO_CREDIT;
+    return verdict == SHERD_CREDIT_WAIT ? SHERD_NO_QUORUM : SHERD_OK;
+}
+
 /* Returns OK if the agent has taken the request. */
 static enum sherd_outcome submit(struct sherd_origin_requests *q, const struct sherd_request *r,
                                  const struct sherd_sender *sender)
@@ -65,9 +80,12 @@ static enum sherd_outcome submit(struct sherd_origin_requests *q, const struct s
     }
     job->sender = *sender;
     follow_map(q);
-    if (q->agent && sherd_agent_submit(q->agent, job)) return SHERD_OK;
+
+    enum sherd_outcome outcome = check_credit(q, ns, &job->request);
+
+    if (outcome == SHERD_OK && q->agent && sherd_agent_submit(q->agent, job)) return SHERD_OK;
     sherd_origin_job_free(job);
-    return SHERD_NO_QUORUM;
+    return outcome == SHERD_OK ? SHERD_NO_QUORUM : outcome;
 }
 
 void sherd_origin_requests_serve(struct sherd_origin_requests *q, const struct sherd_request *r,

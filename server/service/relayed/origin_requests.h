@@ -8,6 +8,7 @@
 
 #include "client/base/conf.h"
 #include "server/access/access.h"
+#include "server/meter/meter.h"
 #include "server/node/metadata.h"
 #include "server/service/relayed/late_reply.h"
 
@@ -18,6 +19,7 @@ struct sherd_origin_requests {
     const struct sherd_local_clock *clock;
     const struct sherd_partitions *partitions;
     const struct sherd_metadata *metadata;
+    struct sherd_meter *meter;
     struct sherd_outlet outlet;
     int epoll; /* gets an event without data whenever there are results */
 

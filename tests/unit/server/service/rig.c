@@ -49,7 +49,9 @@ static void init_requests(struct rig *s, const struct sherd_conf *conf,
         .counters = &s->node.counters,
     };
     sherd_contention_init(&s->contention, &s->node.clock, &s->replies);
+    s->meter.records = &s->node.records;
     s->keys = (struct sherd_key_requests){
+        .meter = &s->meter,
         .contention = &s->contention,
         .clock = &s->node.clock,
         .partitions = &s->node.partitions,
@@ -129,6 +131,7 @@ void rig_free(struct rig *s)
     sherd_listing_fini(&s->listing);
     sherd_changes_fini(&s->changes);
     sherd_backups_fini(&s->backups);
+    sherd_meter_fini(&s->meter);
     sherd_caches_fini(&s->caches);
     sherd_local_node_fini(&s->node);
     free(s);
