@@ -72,6 +72,7 @@ static const struct rule requests[] = {
     [SHERD_SHED] = {"SHED",         SHERD_ROLE_NODE,   KEY_WRITE, 0},
     [SHERD_DISCARD] = {"DISCARD",      SHERD_ROLE_NODE,   KEY_WRITE, 0},
     [SHERD_MIRROR] = {"MIRROR",       SHERD_ROLE_NODE,   PARTITION, 0},
+    [SHERD_METER] = {"METER",        SHERD_ROLE_NODE,   SERVER,    0},
     [SHERD_SEAL] = {"SEAL",         SHERD_ROLE_NODE,   SERVER,    0},
     [SHERD_LIVE] = {"LIVE",         SHERD_ROLE_NODE,   SERVER,    0},
     [SHERD_HEARTBEAT] = {"HEARTBEAT",    SHERD_ROLE_NODE,   SERVER,    0},

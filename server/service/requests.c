@@ -155,6 +155,35 @@ static void on_get_users(struct sherd_requests *q, const struct sherd_request *r
     free(body);
 }
 
+/* A LIST of one partition; of the others, all but LIST CHANGES are for the background alone. */
+static bool names_partition(const struct sherd_request *r)
+{
+    return r->what == SHERD_LIST_KEYS || r->what == SHERD_LIST_LOCKED ||
+           r->what == SHERD_LIST_DIGEST;
+}
+
+/* Whether the meter may believe the flags of this sender's requests. */
+static bool is_operator(const struct sherd_rights *rights)
+{
+    return rights->role >= SHERD_ROLE_GATEWAY && !rights->is_limited;
+}
+
+static void on_meter(struct sherd_requests *q, const struct sherd_request *r,
+                     struct sherd_router_reply *reply)
+{
+    uint8_t body[SHERD_METER_RESULT_BYTES_MAX];
+    struct sherd_answer a = {.kind = SHERD_RESULT};
+
+    if (is_answer_dropped(q, r, reply)) return;
+    a.body = (struct sherd_bytes){body, sherd_meter_answer(q->keys->meter, r->body, body)};
+    if (a.body.size != 0) {
+        sherd_replies_add(q->replies, r, &a, NULL, reply);
+        return;
+    }
+    q->counters->bad_request++;
+    sherd_replies_add_small(q->replies, r, SHERD_NACK, SHERD_REASON_BAD, reply);
+}
+
 static void on_list(struct sherd_requests *q, const struct sherd_request *r,
                     const struct sherd_rights *rights, struct sherd_router_reply *reply)
 {
@@ -169,6 +198,8 @@ static void on_list(struct sherd_requests *q, const struct sherd_request *r,
         a.body = sherd_large_values_take_news(q->keys->large);
     } else {
         sherd_listing_answer(q->listing, r, rights, &reply->buffer, &a);
+        if (names_partition(r) && !is_operator(rights))
+            sherd_meter_note_page(q->keys->meter, r, a.body);
     }
     sherd_replies_add(q->replies, r, &a, NULL, reply);
 }
@@ -237,6 +268,7 @@ static void on_node_request(struct sherd_requests *q, const struct sherd_request
     case SHERD_STATS: on_stats(q, r, rights, reply); return;
     case SHERD_LIST_ORDERED: on_list_ordered(q, r, rights, reply); return;
     case SHERD_GET_USERS: on_get_users(q, r, rights, reply); return;
+    case SHERD_METER: on_meter(q, r, reply); return;
     case SHERD_CONTEXT:
         if (r->body.size != sizeof(uint64_t) || !q->stats->context) break;
         on_context(q, r, reply);
@@ -270,13 +302,6 @@ static void on_node_request(struct sherd_requests *q, const struct sherd_request
     }
     q->counters->bad_request++;
     sherd_replies_add_small(q->replies, r, SHERD_NACK, SHERD_REASON_BAD, reply);
-}
-
-/* A LIST of one partition; of the others, all but LIST CHANGES are for the background alone. */
-static bool names_partition(const struct sherd_request *r)
-{
-    return r->what == SHERD_LIST_KEYS || r->what == SHERD_LIST_LOCKED ||
-           r->what == SHERD_LIST_DIGEST;
 }
 
 void sherd_requests_deny(struct sherd_requests *q, const struct sherd_request *r,
@@ -317,7 +342,9 @@ void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r,
     case SHERD_SHED:
     case SHERD_DISCARD:
         sherd_key_requests_place(q->keys, r);
-        if (is_current(q, r, reply)) sherd_key_requests_serve(q->keys, r, is_local, frame, reply);
+        if (is_current(q, r, reply))
+            sherd_key_requests_serve(
+                q->keys, r, (struct sherd_requester){is_local, is_operator(rights)}, frame, reply);
         break;
     case SHERD_LEASE:
     case SHERD_UPLOADED: on_large_value(q, r, reply); break;

@@ -73,6 +73,7 @@ struct sherd_service {
     struct sherd_changes changes;
     struct sherd_backups backups;
     struct sherd_large_values large;
+    struct sherd_meter meter;
     struct sherd_replies replies;
     struct sherd_listing listing;
     struct sherd_activity activity;
@@ -167,6 +168,7 @@ static void init_upkeep(struct sherd_service *s, struct sherd_signals *signals)
         .load = &s->load,
         .records = &s->node.records,
     };
+    s->meter.records = &s->node.records;
     s->tuning = (struct sherd_tuning){
         .partitions = &s->node.partitions,
         .stores = &s->node.stores,
@@ -220,6 +222,7 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
     };
     sherd_contention_init(&s->contention, &s->node.clock, &s->replies);
     s->keys = (struct sherd_key_requests){
+        .meter = &s->meter,
         .contention = &s->contention,
         .clock = &s->node.clock,
         .partitions = &s->node.partitions,
@@ -285,6 +288,7 @@ static void init_relayed(struct sherd_service *s)
         .clock = &s->node.clock,
         .partitions = &s->node.partitions,
         .metadata = &s->node.metadata,
+        .meter = &s->meter,
         .outlet = outlet,
         .epoll = s->epoll,
     };
@@ -404,6 +408,7 @@ void sherd_service_close(struct sherd_service *s)
     sherd_listing_fini(&s->listing);
     sherd_changes_fini(&s->changes);
     sherd_backups_fini(&s->backups);
+    sherd_meter_fini(&s->meter);
     sherd_caches_fini(&s->caches);
     sherd_local_node_fini(&s->node);
     sherd_origin_requests_fini(&s->origin);
@@ -657,6 +662,7 @@ static void tick(struct sherd_service *s)
     sherd_pressure_report(&s->node.stores, s->signals);
     sherd_partitions_tick(&s->node.partitions, s->node.clock.now_ms);
     sherd_mirror_tick(&s->mirror);
+    sherd_meter_tick(&s->meter);
     sherd_scan_step(&s->scan);
     sherd_scrub_step(&s->scrub);
 }

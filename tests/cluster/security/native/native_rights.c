@@ -97,6 +97,7 @@ static const struct row {
     {SHERD_REBALANCE,    0,                    0,                SHERD_ROLE_ADMIN,  false},
     {SHERD_PAUSE,        0,                    0,                SHERD_ROLE_ADMIN,  false},
     {SHERD_MIRROR,       0,                    0,                SHERD_ROLE_NODE,   true },
+    {SHERD_METER,        0,                    0,                SHERD_ROLE_NODE,   true },
     {SHERD_SET_USER,     0,                    0,                SHERD_ROLE_ADMIN,  false},
     {SHERD_CONFIRM,      0,                    0,                SHERD_ROLE_NODE,   true },
     {SHERD_FORGET,       0,                    0,                SHERD_ROLE_NODE,   true },
