@@ -246,6 +246,7 @@ static const struct wording {
     {&cli_tenant_set, CLI_NODES, "IDS", "all nodes that it contributes, such as 0,2,5-8"},
     {&cli_tenant_statement, CLI_LIMIT, "N", "about so many transfers; a block is never split"},
     {&cli_cost_quote, CLI_CODE, "K+M", "K data shards, M parity shards (default: the namespace's)"},
+    {&cli_ledger_show, CLI_LIMIT, "N", "show N blocks (default: 10, or 1 with HEIGHT)"},
     {&cli_cost_show, CLI_PREFIX, "TEXT", "only keys that begin with TEXT"},
     {&cli_cost_show, CLI_LIMIT, "N", "stop after N keys (default: 1000)"},
     {&cli_get, CLI_OUT, "FILE", "write the value to FILE; -: to stdout (default)"},
