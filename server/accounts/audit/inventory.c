@@ -34,7 +34,7 @@ void sherd_inventory_begin(struct sherd_inventory *v, struct sherd_engine *engin
     v->keys = 0;
     v->scale = 1;
     v->has_wrapped = false;
-    for (uint8_t slot = 0; slot < SHERD_SLOTS_MAX; slot++) {
+    for (unsigned slot = 0; slot < SHERD_SLOTS_MAX; slot++) {
         v->nodes[slot] = p->node[slot];
         v->samples[slot].bytes = 0;
     }

@@ -24,6 +24,7 @@ void sherd_storage_audit_free(struct sherd_storage_audit *a);
  * shards which it produced in the last pass, and less if it claims more than its peers confirm. It
  * is 0 until a pass has ended. Asking keeps the node under audit for the next minute, so ask about
  * each contributed node whenever its reading arrives. */
-uint32_t sherd_storage_audit_share(struct sherd_storage_audit *a, uint16_t node, uint64_t claimed_bytes);
+uint32_t sherd_storage_audit_share(struct sherd_storage_audit *a, uint16_t node,
+                                   uint64_t claimed_bytes);
 
 #endif
