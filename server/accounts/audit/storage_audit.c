@@ -7,7 +7,7 @@
 #include "client/base/log.h"
 #include "client/engine/alarms.h"
 #include "server/accounts/audit/challenge.h"
-#include "server/accounts/audit/inventory.h"
+#include "server/accounts/audit/stock.h"
 
 enum {
     TICK_US = 2000,         /* between two looks at work that is under way */
@@ -40,11 +40,11 @@ struct sherd_storage_audit {
     struct sherd_alarm alarm;
     struct subject *subjects[SHERD_NODES_MAX];
     enum phase phase;
-    bool is_busy; /* the inventory or the challenge is under way */
+    bool is_busy; /* the count of a partition or the challenge is under way */
     bool should_hurry;
     uint64_t ended_us; /* the last pass */
     uint16_t partition, node;
-    struct sherd_inventory inventory;
+    struct sherd_stock stock;
     struct sherd_challenge challenge;
     unsigned next_key;
 };
@@ -82,7 +82,7 @@ static uint32_t audited_slots(const struct sherd_storage_audit *a, const struct 
     return slots;
 }
 
-static uint64_t begin_inventory(struct sherd_storage_audit *a)
+static uint64_t begin_stock(struct sherd_storage_audit *a)
 {
     const struct sherd_map *map = sherd_engine_map(a->engine);
 
@@ -90,7 +90,7 @@ static uint64_t begin_inventory(struct sherd_storage_audit *a)
         uint32_t slots = audited_slots(a, &map->partitions[a->partition]);
 
         if (slots == 0) continue;
-        sherd_inventory_begin(&a->inventory, a->engine, a->partition++, slots);
+        sherd_stock_begin(&a->stock, a->engine, a->partition++, slots);
         a->is_busy = true;
         return 0;
     }
@@ -100,11 +100,11 @@ static uint64_t begin_inventory(struct sherd_storage_audit *a)
     return 0;
 }
 
-static uint64_t await_inventory(struct sherd_storage_audit *a)
+static uint64_t await_stock(struct sherd_storage_audit *a)
 {
-    struct sherd_inventory *v = &a->inventory;
+    struct sherd_stock *v = &a->stock;
 
-    if (!sherd_inventory_step(v)) return TICK_US;
+    if (!sherd_stock_step(v)) return TICK_US;
     for (uint32_t slots = v->slots; slots != 0; slots &= slots - 1) {
         uint8_t slot = sherd_slots_first(slots);
 
@@ -186,7 +186,7 @@ static void on_alarm(void *context)
         if (a->phase == RESTING)
             pause_us = rest(a, now_us);
         else if (a->phase == COUNTING)
-            pause_us = a->is_busy ? await_inventory(a) : begin_inventory(a);
+            pause_us = a->is_busy ? await_stock(a) : begin_stock(a);
         else
             pause_us = a->is_busy ? await_challenge(a) : begin_challenge(a, now_us);
     }
@@ -208,7 +208,7 @@ void sherd_storage_audit_free(struct sherd_storage_audit *a)
 {
     if (!a) return;
     sherd_engine_cancel_alarm(a->engine, &a->alarm);
-    sherd_inventory_cancel(&a->inventory);
+    sherd_stock_cancel(&a->stock);
     sherd_challenge_fini(&a->challenge);
     for (unsigned node = 0; node < SHERD_NODES_MAX; node++)
         free(a->subjects[node]);

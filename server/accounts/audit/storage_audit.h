@@ -1,7 +1,7 @@
 /* storage_audit.h - checks that nodes really hold the bytes for which they are to be paid.
  *
  * The audit works in passes. A pass counts the shard bytes that a node lists and that its peers
- * confirm (inventory.h), draws some of those shards at random, and has the node produce them
+ * confirm (stock.h), draws some of those shards at random, and has the node produce them
  * (challenge.h). It runs from the alarms of an engine, so its owner only has to poll that engine.
  * It never blocks, limits its own rate, and does nothing while nobody asks about a node. */
 #ifndef SHERD_SERVER_ACCOUNTS_AUDIT_STORAGE_AUDIT_H

@@ -8,7 +8,7 @@
 #include "client/base/clock.h"
 #include "client/engine/maps.h"
 #include "server/accounts/audit/challenge.h"
-#include "server/accounts/audit/inventory.h"
+#include "server/accounts/audit/stock.h"
 #include "server/accounts/audit/storage_audit.h"
 #include "tests/cluster/harness/cluster.h"
 
@@ -95,15 +95,15 @@ static enum sherd_challenge_result challenge(const char *key, uint8_t slot)
 }
 
 /* The bytes that are confirmed for slot 0 of the key's partition. */
-static double take_inventory(const char *key)
+static double take_stock(const char *key)
 {
-    static struct sherd_inventory v;
+    static struct sherd_stock v;
 
-    sherd_inventory_begin(&v, engine, sherd_maps_partition_of(sherd_engine_map(engine), text(key)),
-                          sherd_slot(0));
-    while (!sherd_inventory_step(&v))
+    sherd_stock_begin(&v, engine, sherd_maps_partition_of(sherd_engine_map(engine), text(key)),
+                      sherd_slot(0));
+    while (!sherd_stock_step(&v))
         TEST_CHECK(sherd_engine_poll(engine, 10) >= 0);
-    TEST_CHECK(v.slots == sherd_slot(0) && v.keys <= SHERD_INVENTORY_KEYS_MAX);
+    TEST_CHECK(v.slots == sherd_slot(0) && v.keys <= SHERD_STOCK_KEYS_MAX);
     return v.samples[0].bytes * v.scale;
 }
 
@@ -132,11 +132,11 @@ static void await_share(struct sherd_storage_audit *a, uint16_t node, uint32_t l
 static void only_confirmed_keys_count(void)
 {
     plant("invented", VALUE_BYTES, sherd_slot(0), 0);
-    TEST_CHECK(take_inventory("invented") == 0);
+    TEST_CHECK(take_stock("invented") == 0);
     TEST_CHECK(challenge("invented", 0) == SHERD_CHALLENGE_VOID);
     store("invented", VALUE_BYTES);
     cluster_expect_quiet(&cluster);
-    TEST_CHECK((int)take_inventory("invented") == VALUE_BYTES / K);
+    TEST_CHECK((int)take_stock("invented") == VALUE_BYTES / K);
 }
 
 static void only_the_node_with_the_wrong_shard_fails(void)
@@ -158,7 +158,7 @@ static void only_the_node_with_the_wrong_shard_fails(void)
 
 static void a_large_partition_is_estimated(void)
 {
-    enum { KEYS = 2 * SHERD_INVENTORY_KEYS_MAX };
+    enum { KEYS = 2 * SHERD_STOCK_KEYS_MAX };
     const struct sherd_partition *p = partition_of("invented");
     char key[16];
 
@@ -170,7 +170,7 @@ static void a_large_partition_is_estimated(void)
         count++;
     }
 
-    double ratio = take_inventory("invented") / (KEYS * (double)VALUE_BYTES / K);
+    double ratio = take_stock("invented") / (KEYS * (double)VALUE_BYTES / K);
 
     test_say("the estimate is %.3f times the bytes", ratio);
     TEST_CHECK(ratio > 0.9 && ratio < 1.1); /* six standard deviations */

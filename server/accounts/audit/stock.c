@@ -1,29 +1,29 @@
-#include "server/accounts/audit/inventory.h"
+#include "server/accounts/audit/stock.h"
 
 #include <bsd/stdlib.h>
 #include <sherd/ecc.h>
 
 enum { PAGE_BYTES = 64 << 10 };
 
-void sherd_inventory_cancel(struct sherd_inventory *v)
+void sherd_stock_cancel(struct sherd_stock *v)
 {
     sherd_listing_close(v->listing);
     v->listing = NULL;
 }
 
-static void list_from(struct sherd_inventory *v, uint64_t hash)
+static void list_from(struct sherd_stock *v, uint64_t hash)
 {
     const struct sherd_listing_options options = {.partition = v->partition,
                                                   .what = SHERD_LIST_KEYS,
                                                   .from_hash = hash,
                                                   .page_bytes = PAGE_BYTES};
 
-    sherd_inventory_cancel(v);
+    sherd_stock_cancel(v);
     if (sherd_listing_open(v->engine, &options, &v->listing) < 0) v->slots = 0;
 }
 
-void sherd_inventory_begin(struct sherd_inventory *v, struct sherd_engine *engine,
-                           uint16_t partition, uint32_t slots)
+void sherd_stock_begin(struct sherd_stock *v, struct sherd_engine *engine, uint16_t partition,
+                       uint32_t slots)
 {
     const struct sherd_partition *p = sherd_map_partition(sherd_engine_map(engine), partition);
 
@@ -43,7 +43,7 @@ void sherd_inventory_begin(struct sherd_inventory *v, struct sherd_engine *engin
 }
 
 /* A compressed value counts with its full size, because a listing does not tell the other. */
-static void count_key(struct sherd_inventory *v, const struct sherd_listed *listed)
+static void count_key(struct sherd_stock *v, const struct sherd_listed *listed)
 {
     for (uint16_t i = 0; i < listed->answers.count; i++) {
         const struct sherd_seen *seen = &listed->seen[i];
@@ -58,20 +58,20 @@ static void count_key(struct sherd_inventory *v, const struct sherd_listed *list
 }
 
 /* Keys come in the order of their hashes, which are spread evenly. */
-static void take_key(struct sherd_inventory *v, const struct sherd_listed *listed)
+static void take_key(struct sherd_stock *v, const struct sherd_listed *listed)
 {
     if (v->has_wrapped && listed->key_hash >= v->first_hash) {
-        sherd_inventory_cancel(v);
-    } else if (v->keys == SHERD_INVENTORY_KEYS_MAX) {
+        sherd_stock_cancel(v);
+    } else if (v->keys == SHERD_STOCK_KEYS_MAX) {
         v->scale = 0x1p64 / ((double)(listed->key_hash - v->first_hash) + 1);
-        sherd_inventory_cancel(v);
+        sherd_stock_cancel(v);
     } else {
         v->keys++;
         count_key(v, listed);
     }
 }
 
-bool sherd_inventory_step(struct sherd_inventory *v)
+bool sherd_stock_step(struct sherd_stock *v)
 {
     struct sherd_listed listed;
 
@@ -86,7 +86,7 @@ bool sherd_inventory_step(struct sherd_inventory *v)
             list_from(v, 0);
         } else {
             if (state != SHERD_LISTING_END) v->slots = 0;
-            sherd_inventory_cancel(v);
+            sherd_stock_cancel(v);
         }
     }
     return true;
