@@ -19,13 +19,21 @@ static uint8_t k_of(const struct sherd_meter *meter, const struct sherd_metered_
     return meter->records->partitions->namespaces.list[ns - meter->list].k;
 }
 
-/* Deletes need these records too: the decision of a transaction, and an origin's lock. */
+/* The S3 gateway's note that pieces are to be freed (docs/formats.md). */
+static bool is_s3_claim(struct sherd_bytes key)
+{
+    return sherd_key_is_reserved(key) &&
+           sherd_bytes_has_prefix(sherd_key_of_caller(key), (struct sherd_bytes){"c", 1});
+}
+
+/* Deletes need these records too: a transaction's decision, an origin's lock, and an S3 claim. */
 static bool is_bookkeeping(const struct sherd_metering *m)
 {
+    struct sherd_bytes key = m->request->key;
     struct sherd_ballot transaction;
 
-    return sherd_decision_parse(m->request->key, &transaction) ||
-           (m->is_operator && sherd_origin_is_record(m->request->key));
+    return sherd_decision_parse(key, &transaction) ||
+           (m->is_operator && (sherd_origin_is_record(key) || is_s3_claim(key)));
 }
 
 /* Whether the PREPARE proposes again what this node holds. */
@@ -145,7 +153,7 @@ static void note_change(struct sherd_meter *meter, const struct sherd_metering *
     sherd_record_holdings_of(record, k_of(meter, m->ns), &after);
     sherd_inventory_advance(&m->ns->inventory, meter->records->clock);
     sherd_inventory_note(&m->ns->inventory, &key, &m->before, &after);
-    if (!m->ns->budget) return;
+    if (!m->ns->budget || r->kind == SHERD_INSERT) return; /* a repair takes no budget */
 
     const struct sherd_expense expense = {.writes = writes,
                                           .future_before = future_of(&m->before, time_ms),

@@ -10,7 +10,8 @@
  * Numbers are big-endian, so that keys sort by them. A blob is the body of one PutObject or
  * UploadPart. A group holds the blobs of one object or upload, and is never shared.
  *
- * A restore knows the letters c and u, and writes those records last (snapshot/loader.h). */
+ * A restore knows the letters c and u, and writes those records last (snapshot/loader.h). The
+ * servers know c, for which they ask no credit (server/meter/usage.c). */
 #ifndef SHERD_CLIENT_GATEWAY_S3_STORE_KEYS_H
 #define SHERD_CLIENT_GATEWAY_S3_STORE_KEYS_H
 

@@ -52,6 +52,7 @@ static void init_requests(struct rig *s, const struct sherd_conf *conf,
     s->meter.records = &s->node.records;
     s->keys = (struct sherd_key_requests){
         .meter = &s->meter,
+        .large = &s->large,
         .contention = &s->contention,
         .clock = &s->node.clock,
         .partitions = &s->node.partitions,

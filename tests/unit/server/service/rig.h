@@ -18,6 +18,7 @@ struct rig {
     struct sherd_scrub scrub;
     struct sherd_changes changes;
     struct sherd_backups backups;
+    struct sherd_large_values large;
     struct sherd_meter meter;
     struct sherd_replies replies;
     struct sherd_listing listing;
