@@ -93,6 +93,7 @@ const char *sim_reason_name(uint8_t reason)
         [SHERD_REASON_DAMAGED] = " (damaged)",
         [SHERD_REASON_STORE_FULL] = " (no room for a promise)",
         [SHERD_REASON_DENIED] = " (denied)",
+        [SHERD_REASON_NO_CREDIT] = " (no credit)",
     };
 
     return reason < sizeof(names) / sizeof(names[0]) && names[reason] ? names[reason] : " (?)";

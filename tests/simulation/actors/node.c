@@ -213,6 +213,14 @@ static void note_shed(struct sim_cluster *c)
     sim_losses_judge_map(c, c->keeper.file->map);
 }
 
+/* For half of the epochs, nodes and keys, a value is refused for lack of credit instead of space.
+ * So an attempt meets either refusal, or both. */
+static bool is_refused_for_credit(const struct sim_node *n, const struct sherd_request *r)
+{
+    return r->kind == SHERD_PREPARE && r->shard.size != 0 &&
+           (r->epoch + n->id + r->key_hash) % 2 == 0;
+}
+
 static struct sherd_participant_env env_of(struct sim_node *n, const struct sherd_request *r,
                                            const struct sherd_record *record)
 {
@@ -225,6 +233,7 @@ static struct sherd_participant_env env_of(struct sim_node *n, const struct sher
         .voter = p->voter,
         .clean = p->clean,
         .room = !full,
+        .lacks_credit = full && !c->cache && is_refused_for_credit(n, r),
         .damaged = r->shard.size != 0 && sherd_crc32c(r->shard.data, r->shard.size) != r->crc,
         .holders = p->holders,
         .sheds = sheds(n, r->partition),
