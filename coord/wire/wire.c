@@ -56,6 +56,7 @@ static const uint16_t request_fields[] = {
     [SHERD_CONTEXT] = KNOWN | BODY,
     [SHERD_POOL] = KNOWN | EPOCH | SINCE | BODY,
     [SHERD_METER] = KNOWN | BODY,
+    [SHERD_ACCOUNT] = KNOWN | SINCE | BODY,
     [SHERD_MIRROR] = KNOWN | PARTITION | BODY,
     [SHERD_PAUSE] = KNOWN | SINCE | BODY,
     [SHERD_LIST_ORDERED] = KNOWN | KEY | BODY,
