@@ -42,6 +42,7 @@ struct sherd_keeper {
     struct sherd_keeper_refusals refusals;
     struct sherd_keeper_server server;
     struct sherd_auditor auditor;
+    struct sherd_account_relay accounts;
     struct sherd_user_record users;
     uint64_t saved_ms; /* the serials */
     bool is_auditing, has_failed_audits;
@@ -77,10 +78,11 @@ static bool wait_for_work(struct sherd_keeper *k)
     zmq_pollitem_t items[] = {
         {.socket = k->socket,  .events = ZMQ_POLLIN},
         {.socket = k->stop_in, .events = ZMQ_POLLIN},
+        {.fd = sherd_account_relay_fd(&k->accounts), .events = ZMQ_POLLIN},
     };
     bool is_busy = sherd_membership_is_sealing(&k->authority.membership) || k->is_auditing;
     long wait_ms = is_busy ? BUSY_TICK_MS : TICK_MS;
-    bool broken = zmq_poll(items, 2, wait_ms) < 0 && errno != EINTR;
+    bool broken = zmq_poll(items, items[2].fd < 0 ? 2 : 3, wait_ms) < 0 && errno != EINTR;
 
     k->authority.now_ms = sherd_clock_now_us() / 1000;
     return !broken && !(items[1].revents & ZMQ_POLLIN);
@@ -123,6 +125,7 @@ static void *run(void *context)
         save_records(k);
         decide(k);
         audit(k);
+        sherd_account_relay_turn(&k->accounts);
         if (sherd_bulletin_is_wanted(k->config.stats))
             sherd_bulletin_post(k->config.stats, sherd_keeper_stats(&k->server));
     }
@@ -166,6 +169,11 @@ static void connect_modules(struct sherd_keeper *k, struct sherd_sightings *sigh
     k->claims = (struct sherd_keeper_claims){
         .authority = &k->authority, .peers = &k->peers, .sightings = sightings};
     k->refusals.authority = &k->authority;
+    k->accounts.peers = &k->peers;
+    k->accounts.config = (struct sherd_accountant_config){.access = k->config.access,
+                                                          .zmq_context = k->config.zmq_context,
+                                                          .keeper_endpoint = k->endpoint,
+                                                          .node = (uint16_t)k->config.conf->self};
     k->server = (struct sherd_keeper_server){.socket = k->socket,
                                              .endpoint = k->endpoint,
                                              .guard.access = k->config.access,
@@ -175,11 +183,13 @@ static void connect_modules(struct sherd_keeper *k, struct sherd_sightings *sigh
                                              .claims = &k->claims,
                                              .refusals = &k->refusals,
                                              .serials = &k->serials,
+                                             .accounts = &k->accounts,
                                              .counters = &k->counters};
 }
 
 static void keeper_free(struct sherd_keeper *k)
 {
+    sherd_account_relay_fini(&k->accounts);
     sherd_keeper_server_fini(&k->server);
     sherd_keeper_peers_fini(&k->peers);
     sherd_address_follower_fini(&k->follower);

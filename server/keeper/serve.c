@@ -11,6 +11,7 @@
 #include "coord/membership/map_codec.h"
 #include "coord/membership/newcomer.h"
 #include "coord/membership/nodes.h"
+#include "server/access/tenancy.h"
 #include "server/common/versions.h"
 #include "server/keeper/migration.h"
 #include "server/keeper/node_change.h"
@@ -224,14 +225,18 @@ static void on_get_map(struct sherd_keeper_server *s, const struct sherd_request
     send(s, r, &a);
 }
 
-static void on_stats(struct sherd_keeper_server *s, const struct sherd_request *r)
+static bool refuses_other_cluster(struct sherd_keeper_server *s, const struct sherd_request *r)
 {
     const struct sherd_map *map = s->authority->membership.map;
 
-    if (r->since != 0 && map->version != 0 && r->since != map->cluster) {
-        refuse(s, r, SHERD_REASON_STRANGER);
-        return;
-    }
+    if (r->since == 0 || map->version == 0 || r->since == map->cluster) return false;
+    refuse(s, r, SHERD_REASON_STRANGER);
+    return true;
+}
+
+static void on_stats(struct sherd_keeper_server *s, const struct sherd_request *r)
+{
+    if (refuses_other_cluster(s, r)) return;
 
     char *text = sherd_keeper_stats(s);
 
@@ -281,8 +286,13 @@ static bool allows_origin(const struct sherd_keeper_server *s,
 }
 
 static enum sherd_reason change_namespace(struct sherd_keeper_server *s,
-                                          const struct sherd_namespace_change *change)
+                                          const struct sherd_namespace_change *change,
+                                          const struct sherd_rights *rights)
 {
+    enum sherd_reason reason =
+        sherd_tenancy_check(rights, &s->authority->membership.map->namespaces, change);
+
+    if (reason != SHERD_REASON_NONE) return reason;
     if (change->action == SHERD_NAMESPACE_CREATE && change->ns.strategy == SHERD_STRATEGY_RAFT &&
         !is_on_etcd(s))
         return SHERD_REASON_NO_ETCD;
@@ -290,13 +300,14 @@ static enum sherd_reason change_namespace(struct sherd_keeper_server *s,
     return sherd_membership_change(&s->authority->membership, change, s->authority->now_ms);
 }
 
-static void on_namespace(struct sherd_keeper_server *s, const struct sherd_request *r)
+static void on_namespace(struct sherd_keeper_server *s, const struct sherd_request *r,
+ const struct sherd_rights *rights)
 {
     struct sherd_namespace_change change;
     enum sherd_reason reason = SHERD_REASON_BAD;
 
     if (refuses_other_map(s, r)) return;
-    if (sherd_namespace_change_decode(r->body, &change) == 0) reason = change_namespace(s, &change);
+    if (sherd_namespace_change_decode(r->body, &change) == 0) reason = change_namespace(s, &change, rights);
     if (reason != SHERD_REASON_NONE) {
         refuse(s, r, reason);
         return;
@@ -453,7 +464,7 @@ static void on_set_user(struct sherd_keeper_server *s, const struct sherd_reques
 }
 
 static void on_request(struct sherd_keeper_server *s, const struct sherd_request *r,
-                       const struct sherd_rights *rights)
+                       const struct sherd_rights *rights, uint64_t session)
 {
     if (sherd_rights_check(rights, &s->authority->membership.map->namespaces, r) !=
         SHERD_PERMITTED) {
@@ -463,7 +474,7 @@ static void on_request(struct sherd_keeper_server *s, const struct sherd_request
     switch (r->kind) {
     case SHERD_GET_USERS: answer_users(s, r, sherd_rights_only_user(rights)); return;
     case SHERD_SET_USER: on_set_user(s, r, rights); return;
-    case SHERD_NAMESPACE: on_namespace(s, r); return;
+    case SHERD_NAMESPACE: on_namespace(s, r, rights); return;
     case SHERD_CONFIGURE: on_configure(s, r); return;
     case SHERD_NODE:
     case SHERD_POOL: on_node_or_pool(s, r); return;
@@ -479,6 +490,10 @@ static void on_request(struct sherd_keeper_server *s, const struct sherd_request
         return;
     case SHERD_GET_MAP: on_get_map(s, r); return;
     case SHERD_STATS: on_stats(s, r); return;
+    case SHERD_ACCOUNT:
+        if (!refuses_other_cluster(s, r))
+            sherd_account_relay_submit(s->accounts, r, rights, session, &s->in);
+        return;
     case SHERD_PING: answer_plain(s, r, SHERD_PONG); return;
     case SHERD_MIGRATE: on_migrate(s, r); return;
     case SHERD_ACCEPT_LOSS: on_accept_loss(s, r); return;
@@ -508,7 +523,7 @@ static int serve_message(struct sherd_keeper_server *s)
     back.session = e.session;
     if (sherd_router_begin(&s->reply, &back) < 0) return 0; /* asked again */
     while ((rc = sherd_wire_next_request(&in, &r)) == 0)
-        on_request(s, &r, rights);
+        on_request(s, &r, rights, e.session);
     if (rc == -EBADMSG) s->counters->bad_message++;
     return s->reply.count > 0 ? send_reply(s) : 0;
 }

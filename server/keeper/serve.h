@@ -8,6 +8,7 @@
 #include "server/access/access.h"
 #include "server/access/guard.h"
 #include "server/common/router.h"
+#include "server/keeper/accounts/relay.h"
 #include "server/keeper/authority.h"
 #include "server/keeper/claim.h"
 #include "server/keeper/peers.h"
@@ -27,6 +28,7 @@ struct sherd_keeper_server {
     struct sherd_keeper_refusals *refusals;
     struct sherd_keeper_serials *serials;
     struct sherd_user_record *users;
+    struct sherd_account_relay *accounts;
     struct sherd_keeper_counters *counters;
 
     struct sherd_keeper_planned planned;
