@@ -104,8 +104,14 @@ for name in staff gateway bob; do
     refused denied as $name scan -n sherd.ledger
 done
 http 403 staff GET namespaces/sherd.ledger/keys/k || fail "a writer reads the ledger over HTTP"
+for command in status du "txn ls" "ns list" "ns show default"; do
+    # shellcheck disable=SC2086 # words
+    expect 0 as staff $command # these go through all namespaces
+done
+http 200 staff GET namespaces || fail "a writer cannot list the namespaces over HTTP"
+! grep -q sherd.ledger "$work/body" || fail "a writer is offered the ledger's namespace"
 refused "the ledger's" sherd ns drop sherd.ledger --yes
-refused "the ledger's" sherd ns set sherd.ledger --ttl 1s
+refused "the ledger's" sherd ns set sherd.ledger --quota 1M
 refused "a tenant pays" sherd ns drop photos --yes
 
 echo "== a backup has the data of tenants, and says that it lacks the ledger"
