@@ -1,5 +1,5 @@
 # sherd-gateway. It reaches the cluster only through the public library.
-file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c ../daemon/*.c ../metrics/*.c ../report/*.c
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c ../broker/*.c ../daemon/*.c ../metrics/*.c ../report/*.c
   ../../coord/ledger/*.c)
 list(FILTER sources EXCLUDE REGEX "/main\\.c$")
 add_library(sherd_gateway_core STATIC ${sources} # also for tests
