@@ -48,14 +48,16 @@ static bool may_be_exposed(const struct gateway *gateway, const struct gateway_p
 
 /* Returns whether all threads started, and finished their requests. */
 static bool serve(struct gateway *gateway, struct gateway_endpoint *endpoints, size_t count,
-                  struct gateway_monitor *monitor, const sigset_t *signals)
+                  struct gateway_mqtt *mqtt, struct gateway_monitor *monitor,
+                  const sigset_t *signals)
 {
     struct gateway_worker *workers[GATEWAY_THREADS_MAX];
     unsigned started = 0;
     int signal_number = 0;
 
     while (started < gateway->threads &&
-           gateway_worker_start(gateway, endpoints, count, &workers[started]) == 0)
+           gateway_worker_start(gateway, endpoints, count, started == 0 ? mqtt : NULL,
+                                &workers[started]) == 0)
         started++;
 
     bool is_clean = started == gateway->threads;
@@ -93,6 +95,7 @@ int main(int argc, char **argv)
     struct gateway_endpoint endpoints[GATEWAY_ADDRESSES_MAX];
     struct gateway_monitor *monitor = NULL;
     struct s3_collector *collector = NULL;
+    struct gateway_mqtt *mqtt = NULL;
     size_t count = 0;
     sigset_t signals;
 
@@ -112,6 +115,8 @@ int main(int argc, char **argv)
         _exit(SHERD_EXIT_ENVIRONMENT);
     if (options.needs_access_keys && (collector = s3_collector_start(&options.gateway)) == NULL)
         _exit(SHERD_EXIT_ENVIRONMENT);
+    if (options.needs_mqtt && (mqtt = gateway_mqtt_start(&options.gateway, &options.mqtt)) == NULL)
+        _exit(SHERD_EXIT_ENVIRONMENT);
     for (; count < options.address_count; count++) {
         endpoints[count].protocol = options.addresses[count].protocol;
         if (gateway_listener_open(&endpoints[count].listener, options.addresses[count].text,
@@ -120,13 +125,16 @@ int main(int argc, char **argv)
     }
 
     bool is_clean = count == options.address_count &&
-                    serve(&options.gateway, endpoints, count, monitor, &signals);
+                    serve(&options.gateway, endpoints, count, mqtt, monitor, &signals);
     while (count > 0)
         gateway_listener_close(&endpoints[--count].listener);
     if (!is_clean) _exit(SHERD_EXIT_ENVIRONMENT); /* unfinished requests still hold their memory */
+
+    bool has_mqtt_stopped = gateway_mqtt_stop(mqtt);
     s3_collector_stop(collector);
     gateway_monitor_close(monitor);
     search_stop(options.gateway.search);
     gateway_security_stop(&options.gateway);
+    if (!has_mqtt_stopped) _exit(EXIT_SUCCESS);
     return EXIT_SUCCESS;
 }

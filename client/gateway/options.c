@@ -34,6 +34,12 @@ static const struct sherd_option table[] = {
     {"s3", "ADDR", .help = "listen for S3 clients", .repeats = true},
     {"s3-domain", "NAME", .help = "the host BUCKET.NAME names a bucket, as BUCKET.localhost does"},
     {"s3-upload-idle", "TIME", .help = "abort multipart uploads that pause so long (default: 7d)"},
+    {"mqtt", "URL", .help = "serve through this broker: mqtt://[USER@]HOST[:PORT], or mqtts://"},
+    {"mqtt-name", "NAME", .help = "the topics begin with sherd/NAME (default: one for each cluster)"},
+    {"mqtt-password-file", "FILE", .help = "its first line is the password for the broker"},
+    {"mqtt-ca", "FILE", .help = "the authority of the broker's certificate (default: the system's)"},
+    {"mqtt-cert", "FILE", .help = "a client certificate for the broker, in PEM"},
+    {"mqtt-key", "FILE", .help = "its private key"},
     {"search-dir", "DIR", .help = "the folder of the search indexes (default: a temporary one)"},
     {"search-share", "I/N", .help = "index only share I of N of the partitions (default: 1/1)"},
     {"search-peers", "LIST", .help = "the gateways of all shares, in their order: URL,URL,..."},
@@ -54,7 +60,7 @@ static const struct sherd_option table[] = {
 static const struct sherd_daemon gateway_daemon = {
     .name = "sherd-gateway",
     .version = SHERD_VERSION_TEXT,
-    .summary = "Serves a sherd cluster to Redis, memcached, HTTP and S3 clients.",
+    .summary = "Serves a sherd cluster to Redis, memcached, HTTP, S3 and MQTT clients.",
     .usage = "(--dir DIR | --conf FILE | --seeds LIST | --credential FILE) [OPTION...]",
     .notes =
         "ADDR is HOST:PORT, such as 127.0.0.1:6379, or the path of a Unix socket. An address\n"
@@ -164,6 +170,37 @@ static void set_search_peers(struct gateway_options *o)
 
     const char *fault = http_share_check_peers(&o->gateway);
     if (fault) sherd_daemon_fail(SHERD_EXIT_USAGE, "%s %s", peers->origin, fault);
+}
+
+/* It needs the configuration's `security`. */
+static void set_mqtt(struct gateway_options *o)
+{
+    static const char letters[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+    const struct sherd_arguments *given = &o->arguments;
+    const struct sherd_argument *name = sherd_arguments_find(given, "mqtt-name");
+    const struct broker_options options = {
+        .url = sherd_arguments_value(given, "mqtt"),
+        .password_file = sherd_arguments_value(given, "mqtt-password-file"),
+        .ca = sherd_arguments_value(given, "mqtt-ca"),
+        .cert = sherd_arguments_value(given, "mqtt-cert"),
+        .key = sherd_arguments_value(given, "mqtt-key"),
+    };
+    char error[BROKER_ERROR_SIZE];
+
+    o->needs_mqtt = options.url != NULL;
+    if (!o->needs_mqtt) return;
+    if (!broker_init(&o->mqtt.broker, &options, error))
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "%s", error);
+    o->mqtt.is_security_none = o->gateway.is_exposed;
+    if (!name) return;
+
+    size_t size = strspn(name->value, letters);
+    if (size == 0 || size >= MQTT_NAME_SIZE || name->value[size] != '\0')
+        sherd_daemon_fail(SHERD_EXIT_USAGE,
+                          "%s must be 1 to %d letters, digits, '.', '_' and '-', not '%s'",
+                          name->origin, MQTT_NAME_SIZE - 1, name->value);
+    o->mqtt.name = name->value;
 }
 
 /* Each thread gets an equal share. */
@@ -289,11 +326,13 @@ void gateway_options_parse(struct gateway_options *o, int argc, char **argv)
 
     load_configuration(o);
     set_search_peers(o);
+    set_mqtt(o);
     if (!cluster->conf && !cluster->seeds && !cluster->credential)
         sherd_daemon_fail(
             SHERD_EXIT_USAGE,
             "name the cluster with --dir, --conf, --seeds or --credential; see --help");
-    if (o->address_count == 0)
+    if (o->address_count == 0 && !o->needs_mqtt)
         sherd_daemon_fail(SHERD_EXIT_USAGE,
-                          "give an address with --redis, --memcached, --http or --s3; see --help");
+                          "give an address with --redis, --memcached, --http or --s3, or a broker "
+                          "with --mqtt; see --help");
 }

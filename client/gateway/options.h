@@ -6,6 +6,7 @@
 
 #include "client/daemon/options.h"
 #include "client/gateway/core/loop.h"
+#include "client/gateway/mqtt/mqtt.h"
 
 enum { GATEWAY_THREADS_MAX = 64, GATEWAY_ADDRESSES_MAX = 16 };
 
@@ -24,7 +25,8 @@ struct gateway_options {
     char credential[SHERD_CONF_PATH_BYTES_MAX];
     bool needs_access_keys; /* it serves S3 */
     bool needs_search;      /* it serves HTTP */
-    bool needs_users, needs_tls;
+    bool needs_users, needs_tls, needs_mqtt;
+    struct mqtt_settings mqtt;
     struct sherd_conf_metrics metrics;
 };
 

@@ -12,6 +12,7 @@
 #include "client/gateway/core/connection.h"
 #include "client/gateway/core/lobby.h"
 #include "client/gateway/core/tls.h"
+#include "client/gateway/mqtt/mqtt.h"
 
 enum {
     ACCEPTS_A_TURN = 8, /* few, so that the threads share a burst of connections */
@@ -134,7 +135,7 @@ static int start_protocol(struct acceptor *a)
 }
 
 static int set_up(struct gateway_worker *worker, const struct gateway_endpoint *endpoints,
-                  size_t count)
+                  size_t count, struct gateway_mqtt *mqtt)
 {
     struct gateway_thread *thread = &worker->thread;
 
@@ -153,11 +154,12 @@ static int set_up(struct gateway_worker *worker, const struct gateway_endpoint *
     }
     worker->task = (struct gateway_task){.turn = turn, .drain = drain};
     gateway_loop_add_task(thread->loop, &worker->task);
+    if (mqtt) gateway_mqtt_attach(mqtt, thread->loop);
     return -pthread_create(&worker->id, NULL, run, worker);
 }
 
 int gateway_worker_start(struct gateway *gateway, const struct gateway_endpoint *endpoints,
-                         size_t count, struct gateway_worker **out)
+                         size_t count, struct gateway_mqtt *mqtt, struct gateway_worker **out)
 {
     struct gateway_worker *worker = calloc(1, sizeof(*worker) + count * sizeof(struct acceptor));
     char error[ERROR_SIZE] = "no memory";
@@ -166,7 +168,7 @@ int gateway_worker_start(struct gateway *gateway, const struct gateway_endpoint 
 
     if (rc < 0) {
         log_error("%s", error);
-    } else if ((rc = set_up(worker, endpoints, count)) < 0) {
+    } else if ((rc = set_up(worker, endpoints, count, mqtt)) < 0) {
         log_error("cannot start a thread: %s", strerror(-rc));
     }
     if (rc < 0 && worker) free_worker(worker);

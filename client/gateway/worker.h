@@ -12,11 +12,13 @@ struct gateway_endpoint {
     struct gateway_listener listener;
 };
 
+struct gateway_mqtt;
 struct gateway_worker;
 
-/* Starts the thread. Returns 0, or a negative errno, which is logged. */
+/* Starts the thread, which also serves `mqtt` unless that is NULL. Returns 0, or a negative errno,
+ * which is logged. */
 int gateway_worker_start(struct gateway *gateway, const struct gateway_endpoint *endpoints,
-                         size_t count, struct gateway_worker **out);
+                         size_t count, struct gateway_mqtt *mqtt, struct gateway_worker **out);
 
 /* It accepts nothing more, and finishes the requests in flight. */
 void gateway_worker_stop(struct gateway_worker *worker);

@@ -131,3 +131,12 @@ const char *jwt_check_time(const struct jwt_claims *claims, uint64_t now_ms)
     if (now_ms >= claims->until_ms) return "the token has expired";
     return now_ms < claims->from_ms ? "the token is not valid yet" : NULL;
 }
+
+const char *jwt_check_user(const struct jwt_claims *claims, uint64_t changed_ms)
+{
+    if (claims->generation != 0 && claims->generation != changed_ms)
+        return "the token's user was rotated after the token was made";
+    if (claims->generation == 0 && claims->issued_ms < changed_ms)
+        return "the token's 'iat' is before its user was added or rotated";
+    return NULL;
+}

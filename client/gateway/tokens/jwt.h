@@ -33,4 +33,7 @@ const char *jwt_verify(const struct jwt_rules *rules, struct sherd_bytes token,
 
 const char *jwt_check_time(const struct jwt_claims *claims, uint64_t now_ms);
 
+/* Checks that the token is not older than its user, whose record has this `changed_ms`. */
+const char *jwt_check_user(const struct jwt_claims *claims, uint64_t changed_ms);
+
 #endif
