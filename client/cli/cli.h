@@ -104,6 +104,11 @@ enum cli_option {
     CLI_URL,
     CLI_CURSOR,
     CLI_CA,
+    CLI_MQTT,
+    CLI_MQTT_PASSWORD_FILE,
+    CLI_MQTT_CA,
+    CLI_MQTT_CERT,
+    CLI_MQTT_KEY,
     CLI_PRICE_MIB_HOUR,
     CLI_PRICE_READ,
     CLI_PRICE_WRITE,
@@ -163,6 +168,7 @@ struct cli_options {
     const char *authority, *head; /* NULL: not given */
     bool active;
     bool no_wait;
+    const char *mqtt, *mqtt_password_file, *mqtt_ca, *mqtt_cert, *mqtt_key; /* NULL: not given */
     struct cli_attributes attributes;
     const char *role;                     /* NULL: not given */
     const char *namespaces[SHERD_NS_MAX]; /* of each --ns; `ns` is the last one */

@@ -30,6 +30,8 @@ extern const struct cli_command cli_watch;
 extern const struct cli_command cli_scan, cli_import, cli_verify;
 /* search.c */
 extern const struct cli_command cli_search;
+/* discover.c */
+extern const struct cli_command cli_discover;
 /* export.c */
 extern const struct cli_command cli_export;
 /* backup.c */

@@ -62,6 +62,7 @@ static const struct cli_command *const commands[] = {
     &cli_ttl,
     &cli_scan,
     &cli_search,
+    &cli_discover,
     &cli_import,
     &cli_export,
     &cli_verify,

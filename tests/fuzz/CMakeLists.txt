@@ -57,6 +57,7 @@ sherd_sources(cli_sources ${cli} ${cli}/access ${cli}/data ${cli}/admin ${cli}/l
   ${cli}/accounts ${cli}/archive ${cli}/control ${cli}/search ${cli}/setup ${PROJECT_SOURCE_DIR}/client/report
   ${PROJECT_SOURCE_DIR}/client/report/ledger)
 list(APPEND cli_sources
+  ${cli}/discover/discover.c ${PROJECT_SOURCE_DIR}/client/broker/broker.c
   ${PROJECT_SOURCE_DIR}/client/access/credential.c ${PROJECT_SOURCE_DIR}/client/base/origin_url.c
   ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c
   ${PROJECT_SOURCE_DIR}/client/base/conf_settings.c)
