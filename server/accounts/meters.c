@@ -204,9 +204,9 @@ void sherd_meters_grant(struct sherd_meters *m, const struct sherd_books *books,
         const struct sherd_meter_result *basis = &m->uses[node].latest;
 
         request.start = basis->start;
-        request.basis = basis->start != 0 ? basis->number : 0;
-        /* Without a new reading, the credit may still include what this node has spent. */
-        if (books->terms.is_on && m->links[node].asked_us != 0) continue;
+        request.basis = basis->number;
+        /* Without a reading, the credit may still include what this node has spent. */
+        if (books->terms.is_on && basis->start == 0) continue;
         if (call(m, node, &request, on_granted)) m->links[node].grants++;
     }
     await(m, patience_ms);
