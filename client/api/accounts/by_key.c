@@ -154,16 +154,19 @@ static int find_namespaces(struct listing *l, enum sherd_outcome *outcome)
     return rc;
 }
 
-/* The accountant has found a tenant of this name, so the name needs no escaping. */
+/* The accountant has found a tenant of this name, so only the spaces around it are to be removed.
+ */
 static int print_tenant(struct listing *l, const char *tenant, struct sherd_account_result *out)
 {
+    static const char spaces[] = " \t\n\v\f\r";
     size_t size = 0;
     int rc = find_namespaces(l, &out->outcome);
 
     if (rc < 0 || out->outcome != SHERD_OK) return rc;
     l->text = open_memstream(&out->json, &size);
     if (!l->text) return -ENOMEM;
-    (void)fprintf(l->text, "{\"tenant\":\"%s\",\"keys\":[", tenant);
+    tenant += strspn(tenant, spaces);
+    (void)fprintf(l->text, "{\"tenant\":\"%.*s\",\"keys\":[", (int)strcspn(tenant, spaces), tenant);
     for (size_t i = 0; i < l->namespace_count; i++)
         if (rc == 0 && out->outcome == SHERD_OK && !l->is_truncated)
             rc = print_namespace(l, &l->namespaces[i], &out->outcome);
