@@ -35,6 +35,14 @@ http() {
 
 redis_set() { REDISCLI_AUTH=$(password "$1") redis-cli -p "$REDIS_PORT" --user "$1" set k v; }
 
+# s3 STATUS USER METHOD PATH
+s3() {
+    keys=$(sed -n 's/^ *\(export \)*AWS_[A-Z_]*KEY[_ID]*=//p' "$work/$2.s3" | paste -sd:)
+    [ "$(curl -s -o "$work/body" -w '%{http_code}' --aws-sigv4 aws:amz:us-east-1:s3 -u "$keys" \
+        -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -H 'Content-Length: 0' -X "$3" \
+        "http://127.0.0.1:$(gateway_port s3)/$4")" = "$1" ]
+}
+
 memcached_set() {
     python3 - "$MEMCACHED_PORT" "$1 $(password "$1")" <<'PYTHON'
 import socket, sys
@@ -55,7 +63,10 @@ free_rider() { SHERD_CREDENTIAL=$cluster/alice.key "$SHERD_BUILD/tests/free_ride
 
 cluster_up --secure --nodes 3 --code 2+1
 for name in photos logs; do expect 0 sherd ns create $name; done
-for name in alice bob staff; do add_user $name --role writer; done
+for name in alice bob staff; do
+    add_user $name --role writer --s3
+    cp "$out" "$work/$name.s3"
+done
 add_user boss --role admin
 expect 0 sherd set -n photos kept value
 refused "the ledger's" sherd ns create sherd.ledger
@@ -69,13 +80,16 @@ expect 0 sherd tenant create rival --users bob --timeout 30000
 
 echo "== they cannot write outside its namespaces, even if it has none"
 gateway_up --http 127.0.0.1:0 --redis 127.0.0.1:0 --memcached 127.0.0.1:0 --threads 1 \
-    --admin-credential "$cluster/admin.key"
+    --s3 127.0.0.1:0 --admin-credential "$cluster/admin.key"
 until_it_works http 404 staff GET namespaces/logs/keys/none
 expect 0 redis_set staff;       prints OK
 expect 0 memcached_set staff;   prints STORED
+s3 200 staff PUT free || fail "staff cannot make a bucket: $(cat "$work/body")"
 for name in alice bob; do
     until_it_works is_denied as $name set -n logs k v
     until_it_works http 403 $name PUT namespaces/logs/keys/k
+    s3 403 $name PUT free/k || fail "$name writes to a free bucket"
+    grep -q AccessDenied "$work/body" || fail "S3 has another reason: $(cat "$work/body")"
     redis_set $name >"$out";    prints NOPERM
     expect 0 memcached_set $name; prints "permission denied"
 done
