@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "client/cli/accounts/call.h"
@@ -20,7 +21,10 @@ enum { SHOWN_BLOCKS = 10, SHOWN_BLOCKS_MAX = 10000, BATCH_BLOCKS = 1024 };
 struct source {
     struct cli *cli;
     struct cli_session session;
-    uint64_t blocks; /* of the ledger, when the session began */
+    uint64_t blocks; /* when the session began; UINT64_MAX if the accountant cannot load them */
+    uint64_t next;   /* the height after the last block that was read */
+    enum sherd_ledger_fault fault;     /* why that block could not be read too */
+    struct sherd_account_result state; /* LOST if the accountant found damage */
 };
 
 /* 0 if a call of the library succeeded. Otherwise an exit code. */
@@ -48,14 +52,16 @@ static int take_json(const struct cli *cli, int rc, struct sherd_account_result 
 
 static int source_open(struct source *source, struct cli *cli)
 {
-    struct sherd_account_result result = {0};
     json_t *state = NULL;
-    int code = cli_session_open(cli, CLI_CHANGE_MS, &source->session);
 
+    *source = (struct source){.cli = cli, .blocks = UINT64_MAX};
+
+    int code = cli_session_open(cli, CLI_CHANGE_MS, &source->session);
     if (code != 0) return code;
-    source->cli = cli;
-    code =
-        take_json(cli, sherd_accounting_describe(source->session.client, &result), &result, &state);
+
+    int rc = sherd_accounting_describe(source->session.client, &source->state);
+    if (rc == 0 && source->state.outcome == SHERD_LOST) return 0; /* its blocks can still be read */
+    code = take_json(cli, rc, &source->state, &state);
     source->blocks = (uint64_t)cli_account_number(state, "height");
     json_decref(state);
     if (code == 0 && source->blocks == 0)
@@ -85,39 +91,58 @@ static int fail_block(const struct cli *cli, uint64_t height, enum sherd_ledger_
     return cli_report(cli, SHERD_LOST, more, text);
 }
 
-/* Reads the blocks from `height` to before `end`. */
-static int fetch(struct source *source, uint64_t height, uint64_t end, struct cli_ledger_file *file)
+/* The accountant leaves out the blocks that it lacks, so only their heights show a gap. */
+static void advance(struct source *source, struct sherd_bytes page)
+{
+    struct sherd_block block;
+
+    do {
+        if (!sherd_block_next(&page, &block))
+            source->fault = page.size == 0 ? SHERD_LEDGER_MISSING : SHERD_LEDGER_MALFORMED;
+        else if (block.header.height != source->next)
+            source->fault = SHERD_LEDGER_MISSING;
+        else
+            source->next++;
+    } while (page.size != 0 && source->fault == SHERD_LEDGER_SOUND);
+}
+
+/* Reads the blocks from `first` to before `end`, or to the first page with a fault. */
+static int fetch(struct source *source, uint64_t first, uint64_t end, struct cli_ledger_file *file)
 {
     int rc = 0;
 
-    while (height < end && rc == 0) {
-        uint32_t limit = end - height < BATCH_BLOCKS ? (uint32_t)(end - height) : BATCH_BLOCKS;
+    source->next = first;
+    while (source->next < end && source->fault == SHERD_LEDGER_SOUND && rc == 0) {
+        uint32_t limit = (uint32_t)MIN(end - source->next, BATCH_BLOCKS);
         struct sherd_account_result result = {0};
         struct sherd_ledger_blocks blocks = {0};
-        int code = check(source->cli,
-                         sherd_ledger_read(source->session.client, height, limit, &blocks, &result),
-                         &result);
 
-        if (code == 0 && blocks.count == 0)
-            code = fail_block(source->cli, height, SHERD_LEDGER_MISSING, NULL);
-        if (code == 0)
-            rc = cli_ledger_file_append(file, (struct sherd_bytes){blocks.data, blocks.size});
+        rc = sherd_ledger_read(source->session.client, source->next, limit, &blocks, &result);
+        if (rc != 0 || (result.outcome != SHERD_OK && result.outcome != SHERD_LOST))
+            return check(source->cli, rc, &result);
+        advance(source, (struct sherd_bytes){blocks.data, blocks.size});
+        rc = cli_ledger_file_append(file, (struct sherd_bytes){blocks.data, blocks.size});
         free(blocks.data);
-        if (code != 0) return code;
-        height += blocks.count;
     }
     if (rc == 0) rc = cli_ledger_file_map(file);
     return rc == 0 ? 0 : fail_spool(source->cli, rc);
 }
 
-static int fetch_all(struct cli *cli, struct cli_ledger_file *file)
+/* Blocks that verify may still be only a part of the ledger. */
+static int check_complete(const struct source *source)
 {
-    struct source source;
-    int code = source_open(&source, cli);
+    if (source->state.outcome != SHERD_OK) return check(source->cli, 0, &source->state);
+    if (source->fault == SHERD_LEDGER_SOUND) return 0;
+    return fail_block(source->cli, source->next, source->fault, NULL);
+}
+
+static int fetch_all(struct source *source, struct cli *cli, struct cli_ledger_file *file)
+{
+    int code = source_open(source, cli);
 
     if (code != 0) return code;
-    code = fetch(&source, 0, source.blocks, file);
-    cli_session_close(&source.session);
+    code = fetch(source, 0, source->blocks, file);
+    cli_session_close(&source->session);
     return code;
 }
 
@@ -136,7 +161,7 @@ static int print_text(struct source *source, json_t *blocks)
     return code;
 }
 
-static int print_blocks(struct source *source, uint64_t first, struct sherd_bytes bytes)
+static int print_blocks(struct source *source, struct sherd_bytes bytes)
 {
     json_t *blocks = json_array();
     struct sherd_block block;
@@ -145,9 +170,6 @@ static int print_blocks(struct source *source, uint64_t first, struct sherd_byte
     while (code == 0 && sherd_block_next(&bytes, &block))
         if (json_array_append_new(blocks, sherd_ledger_block_json(block.bytes)) != 0)
             code = cli_fail_errno(source->cli, -ENOMEM);
-    if (code == 0 && bytes.size != 0)
-        code =
-            fail_block(source->cli, first + json_array_size(blocks), SHERD_LEDGER_MALFORMED, NULL);
     if (code == 0 && source->cli->options.json)
         return cli_print_json(
             json_pack("{s:I, s:o}", "height", (json_int_t)source->blocks, "blocks", blocks));
@@ -171,7 +193,8 @@ static int show(struct source *source, int64_t height, uint64_t limit)
     }
 
     int code = fetch(source, first, first < newest ? first + limit : source->blocks, &file);
-    if (code == 0) code = print_blocks(source, first, file.bytes);
+    if (code == 0) code = check_complete(source);
+    if (code == 0) code = print_blocks(source, file.bytes);
     cli_ledger_file_close(&file);
     return code;
 }
@@ -256,14 +279,17 @@ static int run_verify(struct cli *cli)
 {
     uint8_t authority[SHERD_LEDGER_KEY_BYTES], head[SHERD_LEDGER_HASH_BYTES];
     struct sherd_chain_pins pins = {0};
+    struct source source = {0};
     struct cli_ledger_file file = {0};
     json_t *books = NULL;
     int code = read_pin(cli, "--authority", cli->options.authority, authority, &pins.authority);
 
     if (code == 0) code = read_pin(cli, "--head", cli->options.head, head, &pins.head);
     if (code == 0)
-        code = cli->count == 0 ? fetch_all(cli, &file) : open_export(cli, cli->words[0], &file);
+        code = cli->count == 0 ? fetch_all(&source, cli, &file)
+                               : open_export(cli, cli->words[0], &file);
     if (code == 0) code = verify(cli, file.bytes, pins, &books);
+    if (code == 0) code = check_complete(&source);
     cli_ledger_file_close(&file);
     if (code == 0 && cli->options.json) return cli_print_json(books);
     if (code == 0) {
@@ -290,6 +316,7 @@ static int save_export(const struct cli *cli, const char *path, struct sherd_byt
 static int run_export(struct cli *cli)
 {
     bool is_stream = strcmp(cli->words[0], "-") == 0;
+    struct source source = {0};
     struct cli_ledger_file file = {0};
     json_t *books = NULL;
 
@@ -299,9 +326,10 @@ static int run_export(struct cli *cli)
     if (is_stream && cli->options.json)
         return cli_fail(cli, CLI_USAGE, "--json needs standard output; export to a file");
 
-    int code = fetch_all(cli, &file);
+    int code = fetch_all(&source, cli, &file);
     if (code == 0) code = save_export(cli, cli->words[0], file.bytes);
     if (code == 0) code = verify(cli, file.bytes, (struct sherd_chain_pins){0}, &books);
+    if (code == 0) code = check_complete(&source);
     cli_ledger_file_close(&file);
     if (code == 0 && cli->options.json) return cli_print_json(books);
     if (code == 0) print_summary(is_stream ? stderr : stdout, "exported", books);

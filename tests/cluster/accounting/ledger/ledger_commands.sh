@@ -4,12 +4,14 @@
 . "$(dirname "$0")/../../harness/lib.sh"
 sherd=$(realpath "$sherd")
 SHERD_SERVER=$(realpath "$SHERD_SERVER")
+lose_block=$(realpath "$SHERD_BUILD/tests/lose_block")
 cd "$work" || exit 2
 
 pin() { sed -n "s/^$1  *//p" "$out"; }
 through_pipe() { sherd ledger export - | "$sherd" ledger verify -; }
+is_damaged() { sherd accounting show 2>&1 | grep -q 'is damaged'; }
 
-cluster_up --secure --nodes 3 --code 2+1
+cluster_up --store disk --secure --nodes 3 --code 2+1
 expect 1 sherd ledger export early
 says 'no ledger'
 [ ! -e early ] || fail "a failed export left a file"
@@ -45,6 +47,22 @@ expect 6 sherd ledger export notes
 [ "$(cat notes)" = precious ] || fail "another file was overwritten"
 expect 6 sherd ledger export /dev/full
 expect 2 sherd ledger export - --json
+
+echo '== a block is lost in the cluster'
+expect 0 "$lose_block" 1
+expect 7 sherd ledger verify
+says 'block 1 is missing'
+expect 7 sherd ledger show 1
+says 'block 1 is missing'
+expect 7 sherd ledger export ledger.bin.new
+
+echo '== an accountant that cannot load the ledger still lets it be exported'
+stop_servers
+expect 0 sherd cluster up --dir "$cluster"
+until_it_works is_damaged
+expect 7 sherd ledger export evidence
+expect 7 sherd ledger verify evidence
+says 'block 1 is missing'
 
 echo '== the export outlives the cluster'
 stop_servers --purge
