@@ -73,13 +73,13 @@ void caller_send(struct caller *c, struct sherd_request r)
     (void)zmq_send(c->socket, bytes, out.size, ZMQ_DONTWAIT); /* a refused socket takes nothing */
 }
 
-struct sherd_answer caller_ask(struct caller *c, struct sherd_request r)
+/* Returns the first answer of the next message. */
+static struct sherd_answer receive(struct caller *c)
 {
     struct sherd_wire_reader in;
     struct sherd_answer a = {0};
     struct sherd_bytes frame;
 
-    caller_send(c, r);
     /* A grant of credit has no answers, and a large reply ends with an empty frame. */
     do {
         do
@@ -90,6 +90,22 @@ struct sherd_answer caller_ask(struct caller *c, struct sherd_request r)
     } while (c->answered.count == 0);
     c->envelope.incarnation = c->answered.incarnation;
     assert_int_equal(sherd_wire_next_answer(&in, &a), 0);
+    return a;
+}
+
+struct sherd_answer caller_ask(struct caller *c, struct sherd_request r)
+{
+    caller_send(c, r);
+
+    struct sherd_answer a = receive(c);
+
+    /* The accountant answers in a message of its own, before or after that for the PING. */
+    if (r.kind == SHERD_ACCOUNT && c->answered.count == 1) {
+        struct sherd_answer second = receive(c);
+
+        a.body = (struct sherd_bytes){NULL, 0}; /* its frame is gone */
+        if (second.id == REQUEST_ID) a = second;
+    }
     if (a.id != REQUEST_ID) a.kind = 0;
     return a;
 }

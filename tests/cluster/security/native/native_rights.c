@@ -64,6 +64,7 @@ static const struct row {
     {SHERD_GET_USERS,    0,                    0,                SHERD_ROLE_READER, false},
     {SHERD_RESERVE,      0,                    0,                SHERD_ROLE_READER, false},
     {SHERD_USAGE,        0,                    0,                SHERD_ROLE_READER, false},
+    {SHERD_ACCOUNT,      0,                    0,                SHERD_ROLE_READER, false},
     {SHERD_READ,         0,                    0,                SHERD_ROLE_READER, true },
     {SHERD_RAFT,         0,                    0,                SHERD_ROLE_READER, true },
     {SHERD_READ,         0,                    SHERD_WITH_SHARD, SHERD_ROLE_READER, true },
