@@ -2,7 +2,7 @@ sherd-gateway(8) "sherd"
 
 # NAME
 
-sherd-gateway - serve a sherd cluster to Redis, memcached, HTTP and S3 clients
+sherd-gateway - serve a sherd cluster to Redis, memcached, HTTP, S3 and MQTT clients
 
 # SYNOPSIS
 
@@ -11,7 +11,7 @@ sherd-gateway - serve a sherd cluster to Redis, memcached, HTTP and S3 clients
 # DESCRIPTION
 
 *sherd-gateway* is a client of a sherd cluster that serves it to other programs through the Redis,
-memcached, HTTP and S3 protocols.
+memcached, HTTP, S3 and MQTT protocols.
 
 @TEXT@
 
