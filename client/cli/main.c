@@ -246,14 +246,19 @@ static int show_help(const struct cli *cli, const struct cli_command *command, c
 static const struct group {
     const char *name, *question;
 } groups[] = {
-    {"cluster",   "what of the cluster: init, up, down, list, kill, start or wipe?"},
-    {"config",    "what of the settings: list, get, set or unset?"                 },
-    {"keeper",    "what of the keeper: migrate?"                                   },
-    {"ns",        "what of the namespaces: list, show, create, set or drop?"       },
-    {"pool",      "what of the pools: list, show, create, set or remove?"          },
-    {"rebalance", "what of the rebalancing: status, pause or resume?"              },
-    {"whatif",    "what if nodes fail in which way: stop or lose?"                 },
-    {"user",      "what of the users: add, list, rotate, revoke or token?"         },
+    {"accounting", "what of the accounting: on, off or show?"                         },
+    {"cost",       "what of the costs: quote or show?"                                },
+    {"credit",     "what of the credit: add?"                                         },
+    {"tenant",     "what of the tenants: create, list, show, set, renew or statement?"},
+    {"ledger",     "what of the ledger: show, export or verify?"                      },
+    {"cluster",    "what of the cluster: init, up, down, list, kill, start or wipe?"  },
+    {"config",     "what of the settings: list, get, set or unset?"                   },
+    {"keeper",     "what of the keeper: migrate?"                                     },
+    {"ns",         "what of the namespaces: list, show, create, set or drop?"         },
+    {"pool",       "what of the pools: list, show, create, set or remove?"            },
+    {"rebalance",  "what of the rebalancing: status, pause or resume?"                },
+    {"whatif",     "what if nodes fail in which way: stop or lose?"                   },
+    {"user",       "what of the users: add, list, rotate, revoke or token?"           },
 };
 
 static const struct group *group_of(char **words, int count)
