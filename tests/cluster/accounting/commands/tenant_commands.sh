@@ -47,6 +47,8 @@ expect 2 sherd cost quote --size 1 -n nothing
 expect 1 sherd cost quote --size 1 --tenant nobody
 
 echo '== tenants'
+expect 2 sherd tenant
+says 'create, list, show'
 expect 2 sherd tenant create 'a"b'
 expect 2 sherd tenant create acme --nodes 2-1
 says 'such as 0,2,5-8'
