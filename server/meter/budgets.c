@@ -95,11 +95,18 @@ void sherd_tenant_budget_spend(struct sherd_tenant_budget *budget,
                                const struct sherd_expense *expense)
 {
     const struct sherd_meter_budget *g = &budget->granted;
-    sherd_wide storage =
-        storage_amount(g, expense->future_after) - storage_amount(g, expense->future_before);
-    sherd_wide writes = (sherd_wide)expense->writes;
 
-    budget->spent.whole += (storage * expense->holders) + (writes * amount_of(g->price_write));
-    budget->spent.own +=
-        storage + (writes * g->price_write * (SHERD_MIB_HOUR_BYTE_MS / expense->holders));
+    if (expense->future_after != expense->future_before) {
+        sherd_wide storage =
+            storage_amount(g, expense->future_after) - storage_amount(g, expense->future_before);
+
+        budget->spent.whole += storage * expense->holders;
+        budget->spent.own += storage;
+    }
+    if (expense->writes != 0) {
+        sherd_wide credits = (sherd_wide)expense->writes * g->price_write;
+
+        budget->spent.whole += credits * SHERD_MIB_HOUR_BYTE_MS;
+        budget->spent.own += credits * (SHERD_MIB_HOUR_BYTE_MS / expense->holders);
+    }
 }

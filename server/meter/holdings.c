@@ -135,31 +135,47 @@ static bool add(struct sherd_holdings *h, const struct sherd_entry_holding *hold
     return true;
 }
 
-static void take(struct sherd_holdings *h, struct sherd_entry_holding holding)
+static void take(struct sherd_holdings *h, const struct sherd_entry_holding *holding)
 {
-    if (holding.expires_ms == 0) h->lasting_bytes -= MIN(holding.bytes, h->lasting_bytes);
-    if (holding.expires_ms <= h->at_ms) return;
+    if (holding->expires_ms == 0) h->lasting_bytes -= MIN(holding->bytes, h->lasting_bytes);
+    if (holding->expires_ms <= h->at_ms) return;
 
-    size_t at = place_of(h, holding.expires_ms);
+    size_t at = place_of(h, holding->expires_ms);
 
-    if (at == h->count || h->sums[at].expires_ms != holding.expires_ms) return;
-    holding.bytes = (uint32_t)MIN(holding.bytes, h->sums[at].bytes);
-    holding.chunk_bytes = (uint32_t)MIN(holding.chunk_bytes, h->sums[at].chunk_bytes);
-    h->sums[at].bytes -= holding.bytes;
-    h->sums[at].chunk_bytes -= holding.chunk_bytes;
-    h->ttl_bytes -= holding.bytes;
-    h->chunk_bytes -= holding.chunk_bytes;
-    h->future -= sherd_entry_holding_future(&holding, h->at_ms);
+    if (at == h->count || h->sums[at].expires_ms != holding->expires_ms) return;
+
+    const struct sherd_entry_holding taken = {
+        .expires_ms = holding->expires_ms,
+        .bytes = (uint32_t)MIN(holding->bytes, h->sums[at].bytes),
+        .chunk_bytes = (uint32_t)MIN(holding->chunk_bytes, h->sums[at].chunk_bytes),
+    };
+
+    h->sums[at].bytes -= taken.bytes;
+    h->sums[at].chunk_bytes -= taken.chunk_bytes;
+    h->ttl_bytes -= taken.bytes;
+    h->chunk_bytes -= taken.chunk_bytes;
+    h->future -= sherd_entry_holding_future(&taken, h->at_ms);
+}
+
+static bool is_same(const struct sherd_entry_holding *a, const struct sherd_entry_holding *b)
+{
+    return a->expires_ms == b->expires_ms && a->bytes == b->bytes &&
+           a->chunk_bytes == b->chunk_bytes;
 }
 
 bool sherd_holdings_replace(struct sherd_holdings *h, const struct sherd_record_holdings *before,
                             const struct sherd_record_holdings *after)
 {
     bool is_complete = true;
+    uint8_t kept = 0; /* entries keep their order, so those that stay are found in one pass */
 
-    for (uint8_t i = 0; i < before->count; i++)
-        take(h, before->list[i]);
-    for (uint8_t i = 0; i < after->count; i++)
+    for (uint8_t i = 0; i < before->count; i++) {
+        if (kept < after->count && is_same(&before->list[i], &after->list[kept]))
+            kept++;
+        else
+            take(h, &before->list[i]);
+    }
+    for (uint8_t i = kept; i < after->count; i++)
         if (!add(h, &after->list[i])) is_complete = false;
     return is_complete;
 }

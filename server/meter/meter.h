@@ -43,6 +43,7 @@ struct sherd_metering {
     struct sherd_metered_namespace *ns; /* NULL: there is no tenant, and the rest is not set */
     const struct sherd_request *request;
     bool is_operator;
+    uint8_t holders;
     struct sherd_net_count *count; /* that changes if the request adds an entry, or aborts one */
     struct sherd_record_holdings before;
 };

@@ -104,6 +104,7 @@ enum sherd_credit_verdict sherd_meter_begin(struct sherd_meter *meter, struct sh
     const struct sherd_request *r = m->request;
 
     m->count = NULL;
+    m->holders = holders_of(meter, r->partition);
     if (r->kind == SHERD_READ) return SHERD_CREDIT_COVERS;
     sherd_record_holdings_of(record, k_of(meter, m->ns), &m->before);
     if (r->kind == SHERD_ABORT) m->count = count_of_abort(m, record);
@@ -115,7 +116,7 @@ enum sherd_credit_verdict sherd_meter_begin(struct sherd_meter *meter, struct sh
         sherd_entry_holding_of(r->ballot, &r->meta, r->shard.size, k_of(meter, m->ns));
 
     return judge(meter, m->ns, sherd_entry_holding_future(&holding, pricing_ms(meter, r)),
-                 holders_of(meter, r->partition));
+                 m->holders);
 }
 
 /* A reader asks a read quorum. A PROMISE goes to all holders, and may fetch the value too. */
@@ -123,7 +124,7 @@ static void count_read(const struct sherd_meter *meter, const struct sherd_meter
 {
     const struct sherd_request *r = m->request;
     uint8_t k = k_of(meter, m->ns);
-    uint8_t holders = MAX(holders_of(meter, r->partition), k);
+    uint8_t holders = MAX(m->holders, k);
 
     if (is_bookkeeping(m)) return;
     if (r->kind == SHERD_READ && !(m->is_operator && (r->flags & SHERD_UNNOTICED)))
@@ -158,7 +159,7 @@ static void note_change(struct sherd_meter *meter, const struct sherd_metering *
     const struct sherd_expense expense = {.writes = writes,
                                           .future_before = future_of(&m->before, time_ms),
                                           .future_after = future_of(&after, time_ms),
-                                          .holders = holders_of(meter, r->partition)};
+                                          .holders = m->holders};
 
     sherd_tenant_budget_spend(m->ns->budget, &expense);
 }
@@ -173,7 +174,7 @@ void sherd_meter_end(struct sherd_meter *meter, const struct sherd_metering *m,
     if (answer->kind == SHERD_STATE || answer->kind == SHERD_PROMISED) count_read(meter, m);
     if (!change->put && change->dropped == 0 && change->stripped == 0) return;
     if (m->count && (change->put || is_abort)) {
-        uint64_t parts = SHERD_METER_PARTS / (unsigned)holders_of(meter, m->request->partition);
+        uint64_t parts = SHERD_METER_PARTS / (unsigned)m->holders;
 
         *(is_abort ? &m->count->aborted : &m->count->accepted) += parts;
         if (m->count == &m->ns->writes) writes = is_abort ? -1 : 1;
