@@ -243,6 +243,9 @@ bool broker_link_open(struct broker_link *link, const struct broker *broker, con
     return false;
 }
 
+/* The parentheses keep a macro of that name from expanding. */
+int broker_link_socket(const struct broker_link *link) { return (library.socket)(link->client); }
+
 bool broker_link_step(struct broker_link *link, bool is_readable)
 {
     struct mosquitto *client = link->client;
@@ -250,7 +253,7 @@ bool broker_link_step(struct broker_link *link, bool is_readable)
     if (is_readable && !check(link, library.loop_read(client, 1))) return false;
     if (library.want_write(client) && !check(link, library.loop_write(client, 1))) return false;
     if (!check(link, library.loop_misc(client))) return false;
-    return library.socket(client) >= 0 || check(link, MOSQ_ERR_CONN_LOST);
+    return broker_link_socket(link) >= 0 || check(link, MOSQ_ERR_CONN_LOST);
 }
 
 void broker_link_close(struct broker_link *link)

@@ -81,6 +81,9 @@ struct broker_link {
 bool broker_link_open(struct broker_link *link, const struct broker *broker, const char *client_id,
                       const char *will_topic);
 
+/* The descriptor to wait for, or -1 after a failure. */
+int broker_link_socket(const struct broker_link *link);
+
 /* Reads if the socket is readable, writes what is queued, and keeps the connection alive. Call it
  * at least once a second. Returns false with `failure` set, and the link must then be closed. */
 bool broker_link_step(struct broker_link *link, bool is_readable);

@@ -108,7 +108,7 @@ static bool collect(struct discovery *d, uint64_t end_ms)
     mosquitto->subscribe_callback_set(client, on_subscribed);
     mosquitto->message_callback_set(client, on_message);
     while (cli_now_ms() < end_ms) {
-        struct pollfd socket = {.fd = mosquitto->socket(client), .events = POLLIN};
+        struct pollfd socket = {.fd = broker_link_socket(&d->link), .events = POLLIN};
         bool is_readable = poll(&socket, 1, POLL_MS) > 0;
 
         if (!broker_link_step(&d->link, is_readable)) return false;

@@ -160,7 +160,7 @@ static void take_line(struct gateway_mqtt *mqtt)
 
     mqtt->line->context = mqtt;
     mqtt->phase = PHASE_CONNECTING;
-    mqtt->watcher.fd = fcntl(mosquitto_socket(client), F_DUPFD_CLOEXEC, 0);
+    mqtt->watcher.fd = fcntl(broker_link_socket(&mqtt->line->link), F_DUPFD_CLOEXEC, 0);
     mosquitto_subscribe_callback_set(client, on_subscribed);
     mosquitto_unsubscribe_callback_set(client, on_unsubscribed);
     mosquitto_publish_v5_callback_set(client, on_published);
