@@ -15,7 +15,7 @@ enum {
 
 void sherd_meter_fini(struct sherd_meter *meter)
 {
-    for (uint16_t i = 0; i < SHERD_NAMESPACES_MAX; i++)
+    for (size_t i = 0; i < SHERD_NAMESPACES_MAX; i++)
         if (meter->list[i].tenant != 0) sherd_inventory_fini(&meter->list[i].inventory);
 }
 

@@ -30,7 +30,8 @@ cluster_up --store disk --nodes 4 --code 2+1 --origin-dirs "$origin"
 expect 0 sherd ns create data
 expect 0 sherd ns create front --kind cache --origin "file://$origin" --write through
 s3_up --redis 127.0.0.1:0 --memcached 127.0.0.1:0 --ns data
-s3 "s3.create_bucket(Bucket='bucket'); s3.put_object(Bucket='bucket', Key='big', Body=bytes(3 << 20))"
+s3 "s3.create_bucket(Bucket='bucket')"
+s3 "s3.put_object(Bucket='bucket', Key='big', Body=bytes(3 << 20))"
 for key in a b c d e f; do expect 0 sherd -n data set $key old; done
 expect 0 sherd -n data set big --file "$work/large"
 expect 0 sherd accounting on --price-mib-hour 1000 --price-write 10
@@ -74,7 +75,8 @@ s3 "print(s3test.request('PUT', '/bucket/other', body=bytes(3 << 20)).status)"
 is 402
 s3 "print(len(s3.get_object(Bucket='bucket', Key='big')['Body'].read()))"
 is 3145728
-s3 "s3.delete_object(Bucket='bucket', Key='big'); print(s3.list_objects_v2(Bucket='bucket')['KeyCount'])"
+s3 "s3.delete_object(Bucket='bucket', Key='big')"
+s3 "print(s3.list_objects_v2(Bucket='bucket')['KeyCount'])"
 is 0
 
 echo '== an origin'
