@@ -73,10 +73,9 @@ static bool sign_in_by_token(struct http_request *r, const char *token)
     if (fault) return refuse(r, fault);
     if (!gateway_users_find(gateway, claims.subject, &login))
         return wait_or_refuse(r, true, "the token's user does not exist, or was revoked");
-    if (claims.generation != 0 && claims.generation != login.changed_ms)
-        return wait_or_refuse(r, true, "the token's user was rotated after the token was made");
-    if (claims.generation == 0 && claims.issued_ms < login.changed_ms)
-        return refuse(r, "the token's 'iat' is before its user was added or rotated");
+    fault = jwt_check_user(&claims, login.changed_ms);
+    /* A token that names a generation may be newer than the gateway's list of users. */
+    if (fault) return claims.generation != 0 ? wait_or_refuse(r, true, fault) : refuse(r, fault);
     r->pass = (struct http_pass){login, claims.until_ms};
     return true;
 }
