@@ -2,25 +2,25 @@
 
 import { adminPage } from "./admin_page.js";
 import { h } from "./dom.js";
-import { bytes, plural } from "./format.js";
-import { POLL_MS, amount, read, tenantLink } from "./money.js";
+import { bytes, count, plural } from "./format.js";
+import { POLL_MS, tenantLink } from "./money.js";
 import { badge, card, empty, notice, table, tile } from "./ui.js";
 
 const COLUMNS = [
   { title: "Tenant", cell: (t) => h("div.row", tenantLink(t.name), t.available <= 0 && badge("no credit", "bad")) },
-  { title: "Available", numeric: true, cell: (t) => amount(t.available) },
-  { title: "Balance", numeric: true, cell: (t) => amount(t.balance) },
-  { title: "In escrow", numeric: true, cell: (t) => amount(t.escrow) },
-  { title: "Earnings", numeric: true, cell: (t) => amount(t.earnings) },
-  { title: "Charged", numeric: true, cell: (t) => amount(t.totals.charged) },
+  { title: "Available", numeric: true, cell: (t) => count(t.available) },
+  { title: "Balance", numeric: true, cell: (t) => count(t.balance) },
+  { title: "In escrow", numeric: true, cell: (t) => count(t.escrow) },
+  { title: "Earnings", numeric: true, cell: (t) => count(t.earnings) },
+  { title: "Charged", numeric: true, cell: (t) => count(t.totals.charged) },
   { title: "With parity", numeric: true, cell: (t) => bytes(t.use.bytes_held) },
 ];
 
 function tiles({ prices, height }) {
   return h("div.tiles",
-    tile("Storage", amount(prices.mib_hour), "for 1 MiB of shards and an hour"),
-    tile("Read", amount(prices.read), "for each"),
-    tile("Write", amount(prices.write), "for each"),
+    tile("Price of storage", count(prices.mib_hour), "for 1 MiB of shards and an hour"),
+    tile("Price of a read", count(prices.read)),
+    tile("Price of a write", count(prices.write)),
     tile("Ledger", plural(height, "block"), "signed and chained"));
 }
 
@@ -32,12 +32,13 @@ function noTenants(session) {
 
 export function render(page) {
   adminPage(page, "Accounts", POLL_MS, async () => {
-    const state = await read(page, "/v1/accounting");
+    const state = await page.get("/v1/accounting");
     if (!state.enabled && state.height === 0) {
       return card(null, empty("Accounting is off",
         "An administrator turns it on with ", h("code", "sherd accounting on"), "."));
     }
-    const { tenants } = await read(page, "/v1/tenants");
+    const { tenants } = await page.get("/v1/tenants");
+    tenants.sort((a, b) => a.name.localeCompare(b.name));
     return [
       !state.enabled && notice("info", "Accounting is off. Nothing is charged, and the balances stay as they are."),
       h("p.muted", "These prices apply to new contracts. All amounts are units of credit."),

@@ -1,23 +1,10 @@
-// What the pages of accounts share: exact amounts, times and prices.
+// What the pages of accounts share: addresses, times and prices.
 
-import { request } from "./api.js";
 import { h } from "./dom.js";
+import { count } from "./format.js";
 import { link } from "./ui.js";
 
 export const POLL_MS = 3000;
-
-// An amount may be too large for a Number to hold exactly.
-function exact(_, value, context) {
-  return Number.isInteger(value) && !Number.isSafeInteger(value) && context ? BigInt(context.source) : value;
-}
-
-export async function read(page, path, query) {
-  return JSON.parse(await (await request("GET", path, { query, signal: page.signal })).text(), exact);
-}
-
-export function amount(n) {
-  return n.toLocaleString("en-US");
-}
 
 export function tenantPath(name) {
   return `/v1/tenants/${encodeURIComponent(name)}`;
@@ -32,5 +19,5 @@ export function time(ms) {
 }
 
 export function priceList({ mib_hour: mibHour, read: perRead, write: perWrite }) {
-  return `${amount(mibHour)} a MiB-hour, ${amount(perRead)} a read, ${amount(perWrite)} a write`;
+  return `${count(mibHour)} a MiB-hour, ${count(perRead)} a read, ${count(perWrite)} a write`;
 }

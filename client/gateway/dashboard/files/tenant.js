@@ -4,8 +4,8 @@ import { adminPage } from "./admin_page.js";
 import { call } from "./api.js";
 import { dialog } from "./dialog.js";
 import { h } from "./dom.js";
-import { bytes } from "./format.js";
-import { POLL_MS, amount, priceList, read, tenantPath, time } from "./money.js";
+import { bytes, count } from "./format.js";
+import { POLL_MS, priceList, tenantPath, time } from "./money.js";
 import { ranges } from "./node_sets.js";
 import { badge, card, empty, facts, field, link, notice, table, tile, toast } from "./ui.js";
 
@@ -46,10 +46,10 @@ async function settle(name) {
 
 function balances(tenant) {
   return h("div.tiles",
-    tile("Available", amount(tenant.available), "for new writes"),
-    tile("Balance", amount(tenant.balance), tenant.balance < 0 ? "overdrawn" : "paid in or settled, less use"),
-    tile("In escrow", amount(tenant.escrow), "for values that expire"),
-    tile("Earnings", amount(tenant.earnings), "not yet settled"));
+    tile("Available", count(tenant.available), "for new writes"),
+    tile("Balance", count(tenant.balance), tenant.balance < 0 ? "overdrawn" : "paid in or settled, less use"),
+    tile("In escrow", count(tenant.escrow), "for values that expire"),
+    tile("Earnings", count(tenant.earnings), "not yet settled"));
 }
 
 function details({ users, namespaces, nodes, use, totals }) {
@@ -59,11 +59,11 @@ function details({ users, namespaces, nodes, use, totals }) {
       ["Users", users.join(", ") || none()], ["Namespaces", namespaces.join(", ") || none()],
       ["Contributed nodes", nodes.length > 0 ? ranges(nodes) : none()], ["Held with parity", bytes(use.bytes_held)]])),
     card("Use so far", facts([
-      ["Reads", amount(use.reads)], ["Writes", amount(use.writes)], ["Deletes", amount(use.deletes)],
-      ["Storage", `${bytes(Number(use.byte_hours))}-hours`]])),
+      ["Reads", count(use.reads)], ["Writes", count(use.writes)], ["Deletes", count(use.deletes)],
+      ["Storage", `${bytes(use.byte_hours)}-hours`]])),
     card("Totals", facts([
-      ["Paid in", amount(totals.paid_in)], ["Charged", amount(totals.charged)],
-      ["Refunded", amount(totals.refunded)], ["Earned", amount(totals.earned)]])));
+      ["Paid in", count(totals.paid_in)], ["Charged", count(totals.charged)],
+      ["Refunded", count(totals.refunded)], ["Earned", count(totals.earned)]])));
 }
 
 function contracts(tenant) {
@@ -76,15 +76,14 @@ function contracts(tenant) {
 }
 
 function statement({ tenant: name, entries, next }, before) {
-  const account = (kind, owner) => (owner && owner !== name ? `${kind} of ${owner}` : kind);
   return h("section.card.statement", h("h2", "Statement"),
-    entries.length === 0 ? empty("There are no entries") : table([
+    entries.length === 0 ? empty(next ? "These blocks have no entries for this tenant" : "There are no entries") : table([
       { title: "Entry", cell: (e) => KINDS[e.kind] ?? e.kind },
       { title: "Time", cell: (e) => time(e.time_ms) },
-      { title: "From", cell: (e) => account(e.from, e.from_tenant) },
-      { title: "To", cell: (e) => account(e.to, e.to_tenant) },
-      { title: "Block", numeric: true, cell: (e) => amount(e.height) },
-      { title: "Amount", numeric: true, cell: (e) => amount(e.amount) },
+      { title: "From", cell: (e) => e.from },
+      { title: "To", cell: (e) => e.to },
+      { title: "Block", numeric: true, cell: (e) => count(e.height) },
+      { title: "Amount", numeric: true, cell: (e) => count(e.amount) },
     ], entries),
     h("div.row.end", before && h("a.button", { href: link("tenant", { name }) }, "Newest"),
       !!next && h("a.button", { href: link("tenant", { name, before: next }) }, "Older")));
@@ -95,8 +94,8 @@ export function render(page) {
   const before = page.params.get("before");
 
   adminPage(page, `Tenant ${name}`, POLL_MS, async (button) => {
-    const [tenant, entries] = await Promise.all([read(page, tenantPath(name)),
-      read(page, `${tenantPath(name)}/statement`, { before, limit: PAGE_ENTRIES })]);
+    const [tenant, entries] = await Promise.all([page.get(tenantPath(name)),
+      page.get(`${tenantPath(name)}/statement`, { before, limit: PAGE_ENTRIES })]);
     if (before) return statement(entries, before);
     return [
       h("div.row.apart", h("p.muted", "All amounts are units of credit."), h("div.row",

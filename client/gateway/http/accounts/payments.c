@@ -20,7 +20,6 @@ static enum sherd_outcome pay(struct http_call *call, struct sherd_client *clien
                                                         p->reference, &p->base.result));
 }
 
-/* The digits may be in a string, because some languages round large numbers. */
 static bool read_amount(struct http_request *r, uint64_t *amount)
 {
     char digits[AMOUNT_SIZE];
