@@ -92,7 +92,8 @@ class Frame(Case):
         add_user("reader", "reader")
         self.sign_in("reader", "settings")
         self.see("This page is for administrators")
-        self.assertEqual(self.text("nav a").split(), ["Overview", "Nodes", "Keys", "Namespaces"])
+        self.assertEqual(self.text("nav a").split(),
+                         ["Overview", "Nodes", "Keys", "Namespaces", "Accounts"])
 
     def test_every_page_opens_and_loads_nothing_from_elsewhere(self):
         self.sign_in()

@@ -46,7 +46,8 @@ class Contract(Case):
         validate(self.ok("GET", "/openapi.json").json, json.loads(OPENAPI_SCHEMA.read_text()))
 
     def test_each_operation_was_checked(self):
+        elsewhere = {"control", "accounting"}  # gateway_control and gateway_accounts check those
         described = [operation["operationId"] for item in PATHS.values()
                      for method, operation in item.items() if method != "parameters"
-                     and "control" not in operation.get("tags", ())]  # gateway_control checks those
+                     and elsewhere.isdisjoint(operation.get("tags", ()))]
         self.assertCountEqual(described, succeeded)

@@ -14,6 +14,8 @@ add reader --role reader
 add writer --role writer
 add stranger --role writer --ns other
 add tenant --role writer --ns default --prefix mine/
+expect 0 sherd accounting on
+expect 0 sherd tenant create acme
 
 expect 1 sherd user token nobody
 expect 2 sherd user token reader --ttl 0

@@ -72,6 +72,16 @@ TABLE = {
        for verb in ("drain", "activate", "stop", "kill", "start")},
     "pauseRebalance": [("POST", "/v1/rebalance/pause", None, ADMINS)],
     "resumeRebalance": [("POST", "/v1/rebalance/resume", None, ADMINS)],
+    "getAccounting": [("GET", "/v1/accounting", None, USERS)],
+    "getQuote": [("GET", NS + "/quote?size=1", None, READERS | TENANT)],
+    "listTenants": [("GET", "/v1/tenants", None, USERS)],
+    # gateway_accounts tries these two as the users of tenants.
+    "getTenant": [("GET", "/v1/tenants/acme", None, ADMINS)],
+    "getStatement": [("GET", "/v1/tenants/acme/statement", None, ADMINS)],
+    "addCredit": [("POST", "/v1/tenants/acme/credit", {"amount": 1}, ADMINS)],
+    "settleTenant": [("POST", "/v1/tenants/acme/settle", None, ADMINS)],
+    "settle": [("POST", "/v1/settle", None, ADMINS)],
+    "getBlocks": [("GET", "/v1/ledger/blocks", None, ADMINS)],
     "getHealth": [("GET", "/health", None, ANYBODY)],
     "getOpenApi": [("GET", "/openapi.json", None, ANYBODY)],
 }
