@@ -197,7 +197,10 @@ enum sherd_outcome sherd_journal_commit(struct sherd_journal *j)
 
     enum sherd_outcome outcome = sherd_ledger_store_append(j->store, before->blocks, block);
 
-    if (outcome == SHERD_CONFLICT) j->is_loaded = false;
+    if (outcome == SHERD_CONFLICT || outcome == SHERD_LOST) {
+        j->is_loaded = false; /* the next load finds out what the ledger has */
+        return SHERD_CONFLICT;
+    }
     if (outcome == SHERD_UNCERTAIN) make_own_key(j); /* so that another block is owed */
     if (outcome != SHERD_OK) return outcome;
     j->books = j->draft.books;
