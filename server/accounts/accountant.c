@@ -142,6 +142,7 @@ static enum sherd_outcome open_books(struct sherd_accountant *a)
     sherd_meters_forget(a->meters);
     a->are_users_limited = a->is_at_rest = false;
     a->priced_us = sherd_clock_now_us();
+    if (outcome == SHERD_OK) atomic_store(&a->config.desk->is_ledger_abandoned, false);
     if (outcome == SHERD_LOST) warn(a, "the ledger is damaged", a->journal.damage);
     return outcome;
 }
@@ -290,10 +291,12 @@ static enum sherd_outcome create_ledger(struct sherd_accountant *a, struct sherd
 static void turn_off_without_books(struct sherd_accountant *a, struct sherd_account_job *job)
 {
     sherd_journal_forget(&a->journal);
-    if (sherd_assignments_update_map(a->client, NULL) == SHERD_OK)
-        sherd_views_answer(a->journal.books, NULL, job);
-    else
+    if (sherd_assignments_update_map(a->client, NULL) != SHERD_OK) {
         sherd_account_job_fail(job, SHERD_UNCERTAIN, "the keeper cannot change the map at present");
+        return;
+    }
+    atomic_store(&a->config.desk->is_ledger_abandoned, true);
+    sherd_views_answer(a->journal.books, NULL, job);
 }
 
 /* Jobs */

@@ -20,6 +20,7 @@ struct sherd_desk_map {
 struct sherd_desk {
     int accountant_fd, keeper_fd;
     atomic_bool is_stopping;
+    atomic_bool is_ledger_abandoned; /* it is damaged, and accounting was turned off since */
 
     pthread_mutex_t lock; /* of the rest */
     struct sherd_account_jobs waiting, finished;

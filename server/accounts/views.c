@@ -49,13 +49,13 @@ static json_t *prices_json(const struct sherd_ledger_prices *p)
 
 static json_t *state_json(const struct sherd_books *books, const struct sherd_rights *rights)
 {
-    bool is_admin = rights->role >= SHERD_ROLE_ADMIN;
+    bool sees_all = rights->role >= SHERD_ROLE_GATEWAY;
 
     return json_pack("{sb so sI sI so* so*}", "enabled", books->terms.is_on, "prices",
                      prices_json(&books->terms.prices), "height", number(books->blocks),
                      "tenant_count", number(books->tenant_count), "paid_in",
-                     is_admin ? json_integer(-books->world) : NULL, "operator",
-                     is_admin ? json_integer(books->operator_balance) : NULL);
+                     sees_all ? json_integer(-books->world) : NULL, "operator",
+                     sees_all ? json_integer(books->operator_balance) : NULL);
 }
 
 /* A tenant */

@@ -292,7 +292,8 @@ static enum sherd_reason change_namespace(struct sherd_keeper_server *s,
     enum sherd_reason reason =
         sherd_tenancy_check(rights, &s->authority->membership.map->namespaces, change);
 
-    if (reason != SHERD_REASON_NONE) return reason;
+    if (reason != SHERD_REASON_NONE && !sherd_account_relay_may_drop(s->accounts, change))
+        return reason;
     if (change->action == SHERD_NAMESPACE_CREATE && change->ns.strategy == SHERD_STRATEGY_RAFT &&
         !is_on_etcd(s))
         return SHERD_REASON_NO_ETCD;

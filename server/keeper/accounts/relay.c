@@ -64,6 +64,14 @@ void sherd_account_relay_fini(struct sherd_account_relay *relay)
     close_desk(relay);
 }
 
+bool sherd_account_relay_may_drop(const struct sherd_account_relay *relay,
+                                  const struct sherd_namespace_change *change)
+{
+    return relay->accountant && atomic_load(&relay->desk.is_ledger_abandoned) &&
+           change->action == SHERD_NAMESPACE_DROP &&
+           strncmp(change->ns.name, SHERD_LEDGER_NAMESPACE, sizeof(change->ns.name)) == 0;
+}
+
 int sherd_account_relay_fd(const struct sherd_account_relay *relay)
 {
     return relay->accountant ? relay->desk.keeper_fd : -1;

@@ -31,6 +31,10 @@ void sherd_account_relay_submit(struct sherd_account_relay *relay, const struct 
 /* Gives the accountant any new map, and sends its answers. */
 void sherd_account_relay_turn(struct sherd_account_relay *relay);
 
+/* Whether the change drops a damaged ledger for which accounting has been turned off. */
+bool sherd_account_relay_may_drop(const struct sherd_account_relay *relay,
+                                  const struct sherd_namespace_change *change);
+
 /* A descriptor that is readable while answers wait, or -1. */
 int sherd_account_relay_fd(const struct sherd_account_relay *relay);
 

@@ -33,6 +33,7 @@ until_it_prints '"balance":500,' sherd tenant show acme --json --timeout 60000
 
 echo '== what is written while accounting is off is free, also afterwards'
 patiently accounting off
+expect 3 sherd ns drop sherd.ledger --yes
 for i in 1 2 3 4 5 6; do patiently -n photos set "free$i" value; done
 patiently accounting on
 patiently -n photos set paid value
@@ -48,8 +49,8 @@ open_account
 restart_all
 until_it_works sh -c '"$1" tenant list 2>&1 | grep -q "ledger is damaged"' sh "$sherd"
 patiently accounting off
-accept_loss_until '"lost":0'
-expect 0 sherd status --wait 60
+patiently ns drop sherd.ledger --yes
+accept_loss_until '"healthy":true'
 patiently -n photos set key value
 patiently accounting on --price-write 1 --json
 prints '"tenant_count":0'
