@@ -84,7 +84,8 @@ int sherd_account_request_decode(struct sherd_bytes body, struct sherd_account_r
     out->users = take_text(&in);
     out->namespaces = take_text(&in);
     out->reference = take_text(&in);
-    sherd_bytes_require(&in, out->action < SHERD_ACCOUNT_ACTIONS && (out->lists & ~LISTS_ALL) == 0 &&
+    sherd_bytes_require(&in, out->action < SHERD_ACCOUNT_ACTIONS &&
+                                 (out->lists & ~LISTS_ALL) == 0 &&
                                  (out->id != 0 || !sherd_account_is_command(out->action)));
     return in.broken || sherd_bytes_left(&in) != 0 ? -EBADMSG : 0;
 }
@@ -104,6 +105,8 @@ int sherd_account_answer_decode(struct sherd_bytes body, struct sherd_account_an
     const uint8_t *bytes = body.data;
 
     if (body.size == 0 || bytes[0] >= SHERD_OUTCOME_COUNT) return -EBADMSG;
-    *out = (struct sherd_account_answer){(enum sherd_outcome)bytes[0], {bytes + 1, body.size - 1}};
+    *out = (struct sherd_account_answer){
+        (enum sherd_outcome)bytes[0], {bytes + 1, body.size - 1}
+    };
     return 0;
 }

@@ -5,7 +5,8 @@
  * request until it gets an outcome other than TIMEOUT, NO_QUORUM or UNCERTAIN.
  *
  * A RESULT is one byte with the outcome, and then its content. After OK the content is a JSON
- * object (docs/accounting.md), except for BLOCKS and PRICES. Otherwise it is a sentence that says why.
+ * object (docs/accounting.md), except for BLOCKS and PRICES. Otherwise it is a sentence that says
+ * why.
  *
  *   BAD_ARGUMENT   the request is malformed, or beyond a limit
  *   NOT_FOUND      there is no such tenant, namespace or node, or no ledger

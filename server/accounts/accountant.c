@@ -35,7 +35,7 @@ struct sherd_accountant {
     struct sherd_ledger_store store;
     struct sherd_journal journal;
 
-    bool is_at_rest; /* accounting is off, and nothing is left to do */
+    bool is_at_rest;               /* accounting is off, and nothing is left to do */
     uint64_t round_us, warning_us; /* when the next may be */
     uint64_t block_us, priced_us;  /* when use was last entered at all, and when all of it was */
     bool are_users_limited;        /* as of this generation: */
@@ -91,7 +91,8 @@ static void disconnect(struct sherd_accountant *a)
 
 static int take_map(struct sherd_accountant *a)
 {
-    int rc = sherd_engine_take_map(a->store.engine, (struct sherd_bytes){a->map.bytes, a->map.size});
+    int rc =
+        sherd_engine_take_map(a->store.engine, (struct sherd_bytes){a->map.bytes, a->map.size});
 
     if (rc == 0) a->is_map_new = false;
     return rc;
@@ -165,7 +166,8 @@ static enum sherd_outcome commit(struct sherd_accountant *a, enum sherd_charges_
     enum sherd_outcome outcome = sherd_journal_commit(&a->journal);
 
     if (outcome != SHERD_OK) {
-        if (outcome != SHERD_CONFLICT) warn(a, "a block was not stored", sherd_outcome_text(outcome));
+        if (outcome != SHERD_CONFLICT)
+            warn(a, "a block was not stored", sherd_outcome_text(outcome));
         a->is_at_rest = false;
         return outcome;
     }
@@ -237,7 +239,8 @@ static bool store_command(struct sherd_accountant *a, struct sherd_account_job *
         uint16_t tenant = sherd_commands_find_tenant(draft->books, &job->request);
 
         a->are_users_limited = false;
-        if (!sherd_assignments_prepare_users(a->client, a->journal.books, draft->books, tenant, job))
+        if (!sherd_assignments_prepare_users(a->client, a->journal.books, draft->books, tenant,
+                                             job))
             return false;
     }
 
@@ -369,7 +372,8 @@ static void serve(struct sherd_accountant *a, struct sherd_account_job *job)
 
     enum sherd_outcome outcome = open_books(a);
 
-    if (outcome == SHERD_NO_NAMESPACE && action == SHERD_ACCOUNT_ON) outcome = create_ledger(a, job);
+    if (outcome == SHERD_NO_NAMESPACE && action == SHERD_ACCOUNT_ON)
+        outcome = create_ledger(a, job);
     if (job->outcome != SHERD_OK) return;
     if (outcome == SHERD_LOST && action == SHERD_ACCOUNT_OFF)
         turn_off_without_books(a, job);
@@ -386,7 +390,7 @@ static void wait_for_work(struct sherd_accountant *a)
 {
     struct sherd_engine *engine = a->is_at_rest ? NULL : a->store.engine;
     struct pollfd fds[] = {
-        {.fd = a->config.desk->accountant_fd,           .events = POLLIN},
+        {.fd = a->config.desk->accountant_fd,         .events = POLLIN},
         {.fd = engine ? sherd_engine_fd(engine) : -1, .events = POLLIN},
     };
     int timeout_ms = a->is_at_rest ? -1 : (int)sherd_clock_ms_until(a->round_us);

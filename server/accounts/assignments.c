@@ -79,7 +79,8 @@ struct roll {
     char names[SHERD_NAMESPACES_MAX][SHERD_NAMESPACE_BYTES_MAX]; /* a poll may replace the map */
 };
 
-/* Starts a roll with the tenant's users, except those that it has in `others`, which may be NULL. */
+/* Starts a roll with the tenant's users, except those that it has in `others`, which may be NULL.
+ */
 static void list_users(struct roll *roll, const struct sherd_books *books, uint16_t tenant,
                        const struct sherd_books *others)
 {

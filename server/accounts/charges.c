@@ -235,7 +235,7 @@ static int64_t price_of_operations(uint64_t price, uint64_t count)
  * and the balance. The time of a large value is metered as if it had no TTL, so what the escrow no
  * longer needs pays for such time before the rest is refunded. */
 static void charge_storage(struct sherd_draft *draft, const struct tally *tally,
-                          struct sherd_ledger_usage *usage)
+                           struct sherd_ledger_usage *usage)
 {
     const struct sherd_ledger_account balance = {SHERD_LEDGER_BALANCE, usage->tenant};
     const struct sherd_ledger_account escrow = {SHERD_LEDGER_ESCROW, usage->tenant};
@@ -243,7 +243,8 @@ static void charge_storage(struct sherd_draft *draft, const struct tally *tally,
     uint64_t price = sherd_charges_prices(draft->books, usage->tenant)->mib_hour;
     int64_t due = price_of(price, tally->use.ttl_byte_ms, SHERD_MIB_HOUR_BYTE_MS,
                            &usage->carries[CARRY_HELD_TTL]);
-    int64_t plain = price_of(price, tally->use.byte_ms, SHERD_MIB_HOUR_BYTE_MS, &usage->carries[CARRY_HELD]);
+    int64_t plain =
+        price_of(price, tally->use.byte_ms, SHERD_MIB_HOUR_BYTE_MS, &usage->carries[CARRY_HELD]);
     uint64_t carry = usage->carries[CARRY_HELD_TTL];
     int64_t needed = due + price_of(price, tally->future_byte_ms, SHERD_MIB_HOUR_BYTE_MS, &carry);
     int64_t held = draft->books->tenants[usage->tenant].escrow;
@@ -263,7 +264,8 @@ static void charge_tenant(struct sherd_draft *draft, uint16_t id, const struct t
     const struct sherd_ledger_prices *prices = sherd_charges_prices(draft->books, id);
     struct sherd_ledger_entry entry = {
         .kind = SHERD_ENTRY_USE,
-        .use = {.tenant = id, .use = tally->use, .contributed_byte_ms = tally->contributed_byte_ms}
+        .use = {
+                .tenant = id, .use = tally->use, .contributed_byte_ms = tally->contributed_byte_ms}
     };
     struct sherd_ledger_use *use = &entry.use.use;
     uint64_t *carries = entry.use.carries;

@@ -40,7 +40,8 @@ enum sherd_charges_scope {
 void sherd_charges_enter(struct sherd_draft *draft, const struct sherd_cluster_use *use,
                          enum sherd_charges_scope scope);
 
-/* The tenant that pays for a namespace now. It is 0 for the operator's, and while accounting is off.
+/* The tenant that pays for a namespace now. It is 0 for the operator's, and while accounting is
+ * off.
  */
 uint16_t sherd_charges_payer(const struct sherd_books *books, uint16_t ns);
 

@@ -268,8 +268,8 @@ static bool create_tenant(struct command *c)
     if (sherd_books_find_tenant(c->books, name) != 0)
         return sherd_account_job_fail(c->job, SHERD_CONFLICT, "the tenant %s already exists", name);
     if (c->books->tenant_count == SHERD_LEDGER_TENANTS_MAX)
-        return sherd_account_job_fail(c->job, SHERD_BAD_ARGUMENT,
-                                      "there can be at most %d tenants", SHERD_LEDGER_TENANTS_MAX);
+        return sherd_account_job_fail(c->job, SHERD_BAD_ARGUMENT, "there can be at most %d tenants",
+                                      SHERD_LEDGER_TENANTS_MAX);
     c->tenant = entry.tenant.tenant = (uint16_t)(c->books->tenant_count + 1);
     return add(c, &entry) && make_contract(c) && set_lists(c);
 }
@@ -281,8 +281,8 @@ static bool pay_in(const struct command *c)
     struct sherd_ledger_entry entry = {.kind = SHERD_ENTRY_TRANSFER};
 
     if (c->request->amount == 0 || c->request->amount > SHERD_CREDITS_MAX)
-        return sherd_account_job_fail(c->job, SHERD_BAD_ARGUMENT,
-                                      "an amount is from 1 to %" PRId64, SHERD_CREDITS_MAX);
+        return sherd_account_job_fail(c->job, SHERD_BAD_ARGUMENT, "an amount is from 1 to %" PRId64,
+                                      SHERD_CREDITS_MAX);
     entry.transfer = (struct sherd_ledger_transfer){
         .from = {SHERD_LEDGER_WORLD,   0        },
         .to = {SHERD_LEDGER_BALANCE, c->tenant},

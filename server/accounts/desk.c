@@ -27,13 +27,18 @@ static struct sherd_account_job *take_first(struct sherd_account_jobs *jobs)
     return job;
 }
 
-void sherd_desk_close(struct sherd_desk *desk)
+static void free_all(struct sherd_account_jobs *jobs)
 {
     struct sherd_account_job *job;
 
-    STAILQ_CONCAT(&desk->waiting, &desk->finished);
-    while ((job = take_first(&desk->waiting)))
+    while ((job = take_first(jobs)))
         sherd_account_job_free(job);
+}
+
+void sherd_desk_close(struct sherd_desk *desk)
+{
+    free_all(&desk->waiting);
+    free_all(&desk->finished);
     free(desk->map.bytes);
     if (desk->accountant_fd >= 0) close(desk->accountant_fd);
     if (desk->keeper_fd >= 0) close(desk->keeper_fd);

@@ -21,7 +21,8 @@ static void answer_batch(const struct sherd_ledger_batch *batch, uint32_t limit,
 {
     size_t size = 0, end = 0;
 
-    for (uint32_t count = 0; end < SHERD_LEDGER_BATCH && count < limit && size < PAGE_BYTES; end++) {
+    for (uint32_t count = 0; end < SHERD_LEDGER_BATCH && count < limit && size < PAGE_BYTES;
+         end++) {
         if (!batch->blocks[end].data) continue;
         size += sizeof(uint32_t) + batch->blocks[end].size;
         count++;

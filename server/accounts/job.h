@@ -36,9 +36,9 @@ struct sherd_account_job *sherd_account_job_new(struct sherd_bytes body,
 void sherd_account_job_free(struct sherd_account_job *job);
 
 /* Sets the outcome and its sentence. It returns false, so that a check can end with it. */
-__attribute__((format(printf, 3, 4))) bool
-sherd_account_job_fail(struct sherd_account_job *job, enum sherd_outcome outcome,
-                       const char *format, ...);
+__attribute__((format(printf, 3, 4))) bool sherd_account_job_fail(struct sherd_account_job *job,
+                                                                  enum sherd_outcome outcome,
+                                                                  const char *format, ...);
 
 /* The same for an operation on the stored ledger that has ended with `outcome`. */
 bool sherd_account_job_fail_storage(struct sherd_account_job *job, enum sherd_outcome outcome);

@@ -38,7 +38,10 @@ void sherd_journal_forget(struct sherd_journal *j)
     j->damage[0] = '\0';
 }
 
-static void make_own_key(struct sherd_journal *j) { crypto_sign_keypair(j->own.key, j->own.secret); }
+static void make_own_key(struct sherd_journal *j)
+{
+    crypto_sign_keypair(j->own.key, j->own.secret);
+}
 
 /* Loading */
 
@@ -108,7 +111,9 @@ static enum sherd_outcome read_blocks(struct sherd_journal *j)
 static void offer_authority(const struct sherd_journal *j)
 {
     uint8_t seed[crypto_sign_SEEDBYTES];
-    struct sherd_op op = {.kind = SHERD_OP_ADD, .value = {seed, sizeof(seed)}};
+    struct sherd_op op = {
+        .kind = SHERD_OP_ADD, .value = {seed, sizeof(seed)}
+    };
 
     randombytes_buf(seed, sizeof(seed));
     sherd_ledger_store_run(j->store, "authority", &op);

@@ -16,7 +16,8 @@ static void name_block(uint64_t height, char name[NAME_SIZE])
 static void submit(const struct sherd_ledger_store *store, const char *name, struct sherd_op *op,
                    uint8_t key[SHERD_KEY_BYTES_MAX])
 {
-    size_t size = sherd_key_in_space(store->ns, true, (struct sherd_bytes){name, strlen(name)}, key);
+    size_t size =
+        sherd_key_in_space(store->ns, true, (struct sherd_bytes){name, strlen(name)}, key);
 
     op->key = (struct sherd_bytes){key, size};
     if (op->kind != SHERD_OP_GET) op->ttl_ms = UINT64_MAX;

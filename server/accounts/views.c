@@ -85,7 +85,7 @@ static json_t *nodes_json(const struct sherd_books *books, uint16_t tenant)
 {
     json_t *list = json_array();
 
-    for (uint16_t node = 0; node < SHERD_NODES_MAX; node++)
+    for (int node = 0; node < SHERD_NODES_MAX; node++)
         if (books->nodes[node].owner == tenant) list = sherd_views_append(list, json_integer(node));
     return list;
 }
@@ -200,7 +200,8 @@ void sherd_views_answer(const struct sherd_books *books, const struct sherd_name
 {
     uint8_t action = job->request.action;
 
-    if (action == SHERD_ACCOUNT_STATE || action == SHERD_ACCOUNT_ON || action == SHERD_ACCOUNT_OFF) {
+    if (action == SHERD_ACCOUNT_STATE || action == SHERD_ACCOUNT_ON ||
+        action == SHERD_ACCOUNT_OFF) {
         sherd_views_answer_json(job, state_json(books, &job->rights));
         return;
     }

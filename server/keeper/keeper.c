@@ -76,8 +76,8 @@ static void audit(struct sherd_keeper *k)
 static bool wait_for_work(struct sherd_keeper *k)
 {
     zmq_pollitem_t items[] = {
-        {.socket = k->socket,  .events = ZMQ_POLLIN},
-        {.socket = k->stop_in, .events = ZMQ_POLLIN},
+        {.socket = k->socket,                        .events = ZMQ_POLLIN},
+        {.socket = k->stop_in,                       .events = ZMQ_POLLIN},
         {.fd = sherd_account_relay_fd(&k->accounts), .events = ZMQ_POLLIN},
     };
     bool is_busy = sherd_membership_is_sealing(&k->authority.membership) || k->is_auditing;

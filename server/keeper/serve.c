@@ -302,13 +302,14 @@ static enum sherd_reason change_namespace(struct sherd_keeper_server *s,
 }
 
 static void on_namespace(struct sherd_keeper_server *s, const struct sherd_request *r,
- const struct sherd_rights *rights)
+                         const struct sherd_rights *rights)
 {
     struct sherd_namespace_change change;
     enum sherd_reason reason = SHERD_REASON_BAD;
 
     if (refuses_other_map(s, r)) return;
-    if (sherd_namespace_change_decode(r->body, &change) == 0) reason = change_namespace(s, &change, rights);
+    if (sherd_namespace_change_decode(r->body, &change) == 0)
+        reason = change_namespace(s, &change, rights);
     if (reason != SHERD_REASON_NONE) {
         refuse(s, r, reason);
         return;

@@ -24,7 +24,8 @@ static bool post_map(struct sherd_account_relay *relay)
     const struct sherd_map *map = a->membership.map;
 
     if (map->version == relay->map_version) return true;
-    if (!sherd_desk_post_map(&relay->desk, (struct sherd_bytes){a->bytes, a->size}, has_ledger(map)))
+    if (!sherd_desk_post_map(&relay->desk, (struct sherd_bytes){a->bytes, a->size},
+                             has_ledger(map)))
         return false;
     relay->map_version = map->version;
     return true;

@@ -14,9 +14,9 @@ static const struct sherd_account_request sample = {
     .lists = SHERD_ACCOUNT_USERS | SHERD_ACCOUNT_NODES,
     .id = 9,
     .price_read = SHERD_ACCOUNT_NO_PRICE,
-    .nodes = {[3] = true, [SHERD_NODES_MAX - 1] = true},
-    .tenant = {"acme", 4},
-    .users = {"alice,bob", 9},
+    .nodes = {[3] = true,  [SHERD_NODES_MAX - 1] = true},
+    .tenant = {"acme",      4                           },
+    .users = {"alice,bob", 9                           },
 };
 
 static int send_and_decode(const struct sherd_account_request *request, size_t size,
@@ -48,7 +48,7 @@ static void unknown_actions_and_lists_and_commands_without_an_id_are_refused(voi
 {
     const struct sherd_account_request bad[] = {
         {.action = SHERD_ACCOUNT_ACTIONS, .id = 1},
-        {.action = SHERD_ACCOUNT_SET, .id = 1, .lists = 8},
+        {.action = SHERD_ACCOUNT_SET,                               .id = 1, .lists = 8},
         {.action = SHERD_ACCOUNT_CREDIT},
     };
     struct sherd_account_request got;

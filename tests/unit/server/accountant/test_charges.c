@@ -1,4 +1,5 @@
-/* How the readings of two nodes become transfers. A MiB-hour costs 1000, a read 2 and a write 10. */
+/* How the readings of two nodes become transfers. A MiB-hour costs 1000, a read 2 and a write 10.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -33,12 +34,16 @@ static void add(struct world *w, struct sherd_ledger_entry entry)
 
 static void renew(struct world *w, uint16_t tenant, struct sherd_ledger_prices new_prices)
 {
-    add(w, (struct sherd_ledger_entry){.kind = SHERD_ENTRY_CONTRACT, .contract = {tenant, new_prices}});
+    add(w, (struct sherd_ledger_entry){
+               .kind = SHERD_ENTRY_CONTRACT, .contract = {tenant, new_prices}
+    });
 }
 
 static void turn(struct world *w, bool is_on)
 {
-    add(w, (struct sherd_ledger_entry){.kind = SHERD_ENTRY_TERMS, .terms = {is_on, prices}});
+    add(w, (struct sherd_ledger_entry){
+               .kind = SHERD_ENTRY_TERMS, .terms = {is_on, prices}
+    });
 }
 
 /* PAYER has the namespace PAID_NS, and OWNER contributes node 1. */
@@ -47,8 +52,11 @@ static int set_up(void **state)
     struct world *w = *state = calloc(1, sizeof(*w));
 
     assert_non_null(w);
-    w->draft = (struct sherd_draft){.books = &w->books, .crypto = sherd_ledger_sodium(),
-        .keys = &w->keys, .buffer = w->buffer, .capacity = sizeof(w->buffer)};
+    w->draft = (struct sherd_draft){.books = &w->books,
+                                    .crypto = sherd_ledger_sodium(),
+                                    .keys = &w->keys,
+                                    .buffer = w->buffer,
+                                    .capacity = sizeof(w->buffer)};
     w->namespaces = (struct sherd_namespaces){.next_id = 2, .count = 2};
     for (uint16_t i = 0; i < 2; i++) {
         w->namespaces.list[i] = (struct sherd_namespace){.id = i, .k = 1};
@@ -57,12 +65,20 @@ static int set_up(void **state)
     }
     sherd_draft_begin(&w->draft, 1, 1);
     turn(w, true);
-    add(w, (struct sherd_ledger_entry){.kind = SHERD_ENTRY_TENANT, .tenant = {PAYER, "payer"}});
-    add(w, (struct sherd_ledger_entry){.kind = SHERD_ENTRY_TENANT, .tenant = {OWNER, "owner"}});
+    add(w, (struct sherd_ledger_entry){
+               .kind = SHERD_ENTRY_TENANT, .tenant = {PAYER, "payer"}
+    });
+    add(w, (struct sherd_ledger_entry){
+               .kind = SHERD_ENTRY_TENANT, .tenant = {OWNER, "owner"}
+    });
     renew(w, PAYER, prices);
     renew(w, OWNER, prices);
-    add(w, (struct sherd_ledger_entry){.kind = SHERD_ENTRY_NAMESPACE, .ns = {PAID_NS, PAYER}});
-    add(w, (struct sherd_ledger_entry){.kind = SHERD_ENTRY_OWNER, .owner = {1, OWNER}});
+    add(w, (struct sherd_ledger_entry){
+               .kind = SHERD_ENTRY_NAMESPACE, .ns = {PAID_NS, PAYER}
+    });
+    add(w, (struct sherd_ledger_entry){
+               .kind = SHERD_ENTRY_OWNER, .owner = {1, OWNER}
+    });
     return 0;
 }
 
