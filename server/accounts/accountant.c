@@ -409,7 +409,7 @@ void *sherd_accountant_run(void *accountant)
     while (!atomic_load(a->store.is_stopping)) {
         struct sherd_account_job *job = sherd_desk_take(a->config.desk, &a->map, &a->is_map_new);
 
-        if (a->map.has_ledger && a->store.ns == 0) a->is_at_rest = false;
+        if (a->map.has_ledger && a->is_map_new) a->is_at_rest = false;
         if (job) {
             serve(a, job);
             sherd_desk_finish(a->config.desk, job);
