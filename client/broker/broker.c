@@ -68,12 +68,19 @@ static const char *parse_url(struct broker *broker, const char *url)
 
 static bool is_loopback(const char *host)
 {
-    struct sockaddr_in v4 = {.sin_family = AF_INET};
-    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6};
+    union {
+        struct sockaddr any;
+        struct sockaddr_in v4;
+        struct sockaddr_in6 v6;
+    } address = {.v6 = {0}};
 
-    if (inet_pton(AF_INET, host, &v4.sin_addr) == 1) return sherd_is_loopback((void *)&v4);
-    if (inet_pton(AF_INET6, host, &v6.sin6_addr) == 1) return sherd_is_loopback((void *)&v6);
-    return strcasecmp(host, "localhost") == 0;
+    if (inet_pton(AF_INET, host, &address.v4.sin_addr) == 1)
+        address.any.sa_family = AF_INET;
+    else if (inet_pton(AF_INET6, host, &address.v6.sin6_addr) == 1)
+        address.any.sa_family = AF_INET6;
+    else
+        return strcasecmp(host, "localhost") == 0;
+    return sherd_is_loopback(&address.any);
 }
 
 static const char *read_password(struct broker *broker)
