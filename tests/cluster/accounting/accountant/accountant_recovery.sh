@@ -13,6 +13,8 @@ open_account() {
     patiently tenant create acme --namespaces photos
 }
 
+ledger_is_damaged() { sherd tenant list 2>&1 | grep 'ledger is damaged' >/dev/null; }
+
 restart_all() {
     for n in 0 1 2; do node kill $n; done
     for n in 0 1 2; do node start $n; done
@@ -47,7 +49,7 @@ cluster=
 cluster_up --nodes 3 --code 2+1
 open_account
 restart_all
-until_it_works sh -c '"$1" tenant list 2>&1 | grep -q "ledger is damaged"' sh "$sherd"
+until_it_works ledger_is_damaged
 patiently accounting off
 patiently ns drop sherd.ledger --yes
 accept_loss_until '"healthy":true'
