@@ -5,24 +5,26 @@
 
 #include "client/cli/control/change.h"
 
-static int report(const struct cli *cli, const struct sherd_account_result *result,
-                  void (*print)(const json_t *answer))
+int cli_account_check(const struct cli *cli, int rc, const struct sherd_account_result *result)
 {
     static const char subject[] = "accountant";
 
-    if (result->outcome != SHERD_OK && result->why[0] != '\0')
-        return cli_report(cli, result->outcome, NULL, result->why);
-    if (result->outcome != SHERD_OK)
-        return cli_fail_outcome(cli, (struct sherd_bytes){subject, strlen(subject)},
-                                result->outcome);
+    if (rc != 0) return cli_fail_errno(cli, rc);
+    if (result->outcome == SHERD_OK) return 0;
+    if (result->why[0] != '\0') return cli_report(cli, result->outcome, NULL, result->why);
+    return cli_fail_outcome(cli, (struct sherd_bytes){subject, strlen(subject)}, result->outcome);
+}
 
-    json_t *answer = json_loads(result->json, JSON_ALLOW_NUL, NULL);
+int cli_account_take_json(const struct cli *cli, int rc, struct sherd_account_result *result,
+                          json_t **out)
+{
+    int code = cli_account_check(cli, rc, result);
 
-    if (!answer) return cli_fail(cli, CLI_ENVIRONMENT, "cannot read the accountant's answer");
-    if (cli->options.json) return cli_print_json(answer);
-    print(answer);
-    json_decref(answer);
-    return CLI_OK;
+    *out = code == 0 ? json_loads(result->json, JSON_ALLOW_NUL, NULL) : NULL;
+    free(result->json);
+    result->json = NULL;
+    if (code != 0 || *out) return code;
+    return cli_fail(cli, CLI_ENVIRONMENT, "cannot read the accountant's answer");
 }
 
 int cli_account_call(const struct cli *cli, cli_account_call_fn *call,
@@ -30,16 +32,17 @@ int cli_account_call(const struct cli *cli, cli_account_call_fn *call,
 {
     struct cli_session session;
     struct sherd_account_result result = {0};
+    json_t *answer = NULL;
     int code = cli_session_open(cli, CLI_CHANGE_MS, &session);
 
     if (code != 0) return code;
-
-    int rc = call(cli, session.client, &result);
-
-    code = rc != 0 ? cli_fail_errno(cli, rc) : report(cli, &result, print);
-    free(result.json);
+    code = cli_account_take_json(cli, call(cli, session.client, &result), &result, &answer);
     cli_session_close(&session);
-    return code;
+    if (code != 0) return code;
+    if (cli->options.json) return cli_print_json(answer);
+    print(answer);
+    json_decref(answer);
+    return CLI_OK;
 }
 
 struct sherd_price_list cli_account_prices(const struct cli *cli)

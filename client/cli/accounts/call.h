@@ -14,6 +14,13 @@
 typedef int cli_account_call_fn(const struct cli *cli, struct sherd_client *client,
                                 struct sherd_account_result *out);
 
+/* 0 if the library's function, which returned `rc`, has succeeded. Otherwise an exit code. */
+int cli_account_check(const struct cli *cli, int rc, const struct sherd_account_result *result);
+
+/* Checks likewise, parses the result's text into *out, and frees the text. */
+int cli_account_take_json(const struct cli *cli, int rc, struct sherd_account_result *result,
+                          json_t **out);
+
 /* Makes the call, and gives its answer to `print` unless --json is given. Returns the exit code. */
 int cli_account_call(const struct cli *cli, cli_account_call_fn *call,
                      void (*print)(const json_t *answer));

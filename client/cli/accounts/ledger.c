@@ -27,29 +27,6 @@ struct source {
     struct sherd_account_result state; /* LOST if the accountant found damage */
 };
 
-/* 0 if a call of the library succeeded. Otherwise an exit code. */
-static int check(const struct cli *cli, int rc, const struct sherd_account_result *result)
-{
-    static const char subject[] = "accountant";
-
-    if (rc != 0) return cli_fail_errno(cli, rc);
-    if (result->outcome == SHERD_OK) return 0;
-    if (result->why[0] != '\0') return cli_report(cli, result->outcome, NULL, result->why);
-    return cli_fail_outcome(cli, (struct sherd_bytes){subject, strlen(subject)}, result->outcome);
-}
-
-/* Frees the result's text. *out is only set on success. */
-static int take_json(const struct cli *cli, int rc, struct sherd_account_result *result,
-                     json_t **out)
-{
-    int code = check(cli, rc, result);
-
-    if (code == 0) *out = json_loads(result->json, JSON_ALLOW_NUL, NULL);
-    free(result->json);
-    if (code != 0 || *out) return code;
-    return cli_fail(cli, CLI_ENVIRONMENT, "cannot read the accountant's answer");
-}
-
 static int source_open(struct source *source, struct cli *cli)
 {
     json_t *state = NULL;
@@ -61,7 +38,7 @@ static int source_open(struct source *source, struct cli *cli)
 
     int rc = sherd_accounting_describe(source->session.client, &source->state);
     if (rc == 0 && source->state.outcome == SHERD_LOST) return 0; /* its blocks can still be read */
-    code = take_json(cli, rc, &source->state, &state);
+    code = cli_account_take_json(cli, rc, &source->state, &state);
     source->blocks = (uint64_t)cli_account_number(state, "height");
     json_decref(state);
     if (code == 0 && source->blocks == 0)
@@ -119,7 +96,7 @@ static int fetch(struct source *source, uint64_t first, uint64_t end, struct cli
 
         rc = sherd_ledger_read(source->session.client, source->next, limit, &blocks, &result);
         if (rc != 0 || (result.outcome != SHERD_OK && result.outcome != SHERD_LOST))
-            return check(source->cli, rc, &result);
+            return cli_account_check(source->cli, rc, &result);
         advance(source, (struct sherd_bytes){blocks.data, blocks.size});
         rc = cli_ledger_file_append(file, (struct sherd_bytes){blocks.data, blocks.size});
         free(blocks.data);
@@ -131,7 +108,7 @@ static int fetch(struct source *source, uint64_t first, uint64_t end, struct cli
 /* Blocks that verify may still be only a part of the ledger. */
 static int check_complete(const struct source *source)
 {
-    if (source->state.outcome != SHERD_OK) return check(source->cli, 0, &source->state);
+    if (source->state.outcome != SHERD_OK) return cli_account_check(source->cli, 0, &source->state);
     if (source->fault == SHERD_LEDGER_SOUND) return 0;
     return fail_block(source->cli, source->next, source->fault, NULL);
 }
@@ -152,8 +129,9 @@ static int print_text(struct source *source, json_t *blocks)
 {
     struct sherd_account_result result = {0};
     json_t *answer = NULL;
-    int code = take_json(source->cli, sherd_tenant_describe(source->session.client, NULL, &result),
-                         &result, &answer);
+    int code = cli_account_take_json(source->cli,
+                                     sherd_tenant_describe(source->session.client, NULL, &result),
+                                     &result, &answer);
 
     for (size_t i = 0; code == 0 && i < json_array_size(blocks); i++)
         cli_ledger_print_block(json_array_get(blocks, i), json_object_get(answer, "tenants"));
