@@ -3,6 +3,7 @@
 
 #include "coord/map/decision.h"
 #include "coord/wire/origin.h"
+#include "coord/wire/receipt.h"
 #include "server/meter/meter.h"
 
 /* A write is priced from the time of its ballot, as its client would, if that is no further ahead.
@@ -19,21 +20,24 @@ static uint8_t k_of(const struct sherd_meter *meter, const struct sherd_metered_
     return meter->records->partitions->namespaces.list[ns - meter->list].k;
 }
 
-/* The S3 gateway's note that pieces are to be freed (docs/formats.md). */
-static bool is_s3_claim(struct sherd_bytes key)
+/* S3's claim that pieces are to be freed, or the receipt of an MQTT request (docs/formats.md). */
+static bool is_gateway_note(struct sherd_bytes key)
 {
-    return sherd_key_is_reserved(key) &&
-           sherd_bytes_has_prefix(sherd_key_of_caller(key), (struct sherd_bytes){"c", 1});
+    if (!sherd_key_is_reserved(key)) return false;
+
+    struct sherd_bytes name = sherd_key_of_caller(key);
+
+    return sherd_bytes_has_prefix(name, (struct sherd_bytes){"c", 1}) || sherd_is_receipt(name);
 }
 
-/* Deletes need these records too: a transaction's decision, an origin's lock, and an S3 claim. */
+/* Deletes need these too: a transaction's decision, an origin's lock, and a gateway's note. */
 static bool is_bookkeeping(const struct sherd_metering *m)
 {
     struct sherd_bytes key = m->request->key;
     struct sherd_ballot transaction;
 
     return sherd_decision_parse(key, &transaction) ||
-           (m->is_operator && (sherd_origin_is_record(key) || is_s3_claim(key)));
+           (m->is_operator && (sherd_origin_is_record(key) || is_gateway_note(key)));
 }
 
 /* Whether the PREPARE proposes again what this node holds. */

@@ -4,6 +4,8 @@
 #include <sherd/async.h>
 #include <sys/param.h>
 
+#include "coord/wire/receipt.h"
+
 enum { BATCH_BYTES = 16 << 20, READ_RETRIES = 3 };
 
 static uint16_t place_of(const struct sherd_dumper *d, uint32_t ns)
@@ -180,6 +182,7 @@ int sherd_dumper_flush(struct sherd_dumper *d)
 int sherd_dumper_add(struct sherd_dumper *d, uint32_t ns, struct sherd_bytes key, uint64_t size)
 {
     if (place_of(d, ns) == d->ns_count) return -EPROTO;
+    if (sherd_ns_is_reserved(ns) && sherd_is_receipt(key)) return 0;
     d->reads[d->count++] = (struct sherd_op){.kind = SHERD_OP_GET,
                                              .near_use = SHERD_NEAR_BYPASS,
                                              .ns = ns,

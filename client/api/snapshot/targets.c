@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "client/api/client.h"
+#include "coord/wire/receipt.h"
 
 static int list_present(struct sherd_targets *t)
 {
@@ -36,6 +37,11 @@ static bool note_key(void *context, const struct sherd_scanned *key)
     return false;
 }
 
+static bool note_reserved_key(void *context, const struct sherd_scanned *key)
+{
+    return sherd_is_receipt(key->key) || note_key(context, key);
+}
+
 static int check_target(struct sherd_targets *t, const struct sherd_ns *wanted)
 {
     const struct sherd_ns *ns = present(t, wanted->name);
@@ -56,7 +62,7 @@ static int check_target(struct sherd_targets *t, const struct sherd_ns *wanted)
     if (rc == 0) rc = sherd_scan_keys(t->client, &options, note_key, &has_keys, &outcome);
     if (rc == 0 && !has_keys && outcome == SHERD_OK) {
         options.ns |= SHERD_NS_RESERVED;
-        rc = sherd_scan_keys(t->client, &options, note_key, &has_keys, &outcome);
+        rc = sherd_scan_keys(t->client, &options, note_reserved_key, &has_keys, &outcome);
     }
     if (rc < 0 || !has_keys) return sherd_ledger_check(t->ledger, rc, outcome, ns->name);
     return sherd_ledger_fail(t->ledger, SHERD_CONFLICT,

@@ -5,6 +5,7 @@
 #include <sodium/crypto_generichash.h>
 #include <string.h>
 
+/* Backups and meters know this letter too (coord/wire/receipt.h). */
 enum { RECEIPT_KIND = 'm', RECEIPT_TTL_MS = 10 * 60 * 1000 };
 
 /* Not the request's own namespace: a cache would evict receipts, and a namespace without credit or
