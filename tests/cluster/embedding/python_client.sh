@@ -36,3 +36,12 @@ expect 0 python "$work/doc.py"
 prints cherry
 expect 0 sherd get fruit
 prints cherry
+
+expect 0 sherd ns create unpaid --code 2+1
+expect 0 sherd accounting on --price-write 1 --timeout 30s
+expect 0 sherd tenant create acme --namespaces unpaid --timeout 30s
+store="import sherd; sherd.Client('$SEEDS', namespace='unpaid', timeout=30).set('k', 'v')"
+expect 1 python -c "$store"
+grep -q 'NoCredit: NO_CREDIT' "$err" || fail "a write without credit does not raise NoCredit"
+expect 0 sherd credit add acme 10 --timeout 30s
+expect 0 python -c "$store"

@@ -120,7 +120,7 @@ class AccessTest(unittest.TestCase):
 
     def test_a_tenant_pays_once_for_each_write(self):
         wait_for(lambda: self.announcement()["accounting"] is False)
-        payer = add_user("payer", "--role", "writer", "--ns", "paid")
+        payer = add_user("payer", "--role", "writer")
         sherd("ns", "create", "paid")
         sherd("-n", "paid", "set", "old", "x")
         sherd("accounting", "on", "--price-write", "10", "--timeout", "30s")
@@ -130,6 +130,9 @@ class AccessTest(unittest.TestCase):
         self.assertEqual(prices, {"mib_hour": 0, "read": 0, "write": 10})
         self.assertIn(b"10 per write", sherd("discover", "--mqtt", self.url, *self.options))
 
+        # The tenant's user cannot avoid the charge by using one of the operator's namespaces.
+        for request in ("set/default/free", "get/default/free", "get/sherd.ledger/authority"):
+            self.assertEqual(self.ask(request, "v", **payer).outcome, "DENIED")
         self.assertRegex(self.ask("set/paid/k", "v", id="1", **payer).payload, b"^NO_CREDIT: ")
         self.assertEqual(self.ask("get/paid/k", **payer).outcome, "NOT_FOUND")
         self.assertEqual(self.ask("delete/paid/old", id="0", **payer).outcome, "OK")
