@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "client/base/clock.h"
 #include "client/base/log.h"
@@ -13,8 +14,9 @@ enum {
     TICK_US = 2000,         /* between two looks at work that is under way */
     KEY_US = 200,           /* the pause for each listed key: 5,000 keys a second */
     BYTES_PER_US = 16,      /* the same for fetched shards: 16 MB a second */
-    REST_US = 10000000,     /* between two passes */
-    HURRY_US = 1000000,     /* the same, while some node has not proved its whole claim */
+    REST_US = 10000000,     /* the least time between two passes */
+    REST_FACTOR = 4,        /* after a long pass, the rest is so many times as long */
+    HURRY_US = 1000000,     /* the rest while some node has not proved its whole claim */
     INTEREST_US = 60000000, /* a node stays under audit for so long after a question */
 };
 
@@ -42,7 +44,7 @@ struct sherd_storage_audit {
     enum phase phase;
     bool is_busy; /* the count of a partition or the challenge is under way */
     bool should_hurry;
-    uint64_t ended_us; /* the last pass */
+    uint64_t began_us, due_us; /* the last pass, and the next one unless it should hurry */
     uint16_t partition, node;
     struct sherd_stock stock;
     struct sherd_challenge challenge;
@@ -53,8 +55,7 @@ struct sherd_storage_audit {
 
 static uint64_t rest(struct sherd_storage_audit *a, uint64_t now_us)
 {
-    if (!sherd_engine_map(a->engine) || (!a->should_hurry && now_us < a->ended_us + REST_US))
-        return HURRY_US;
+    if (!sherd_engine_map(a->engine) || (!a->should_hurry && now_us < a->due_us)) return HURRY_US;
     for (unsigned node = 0; node < SHERD_NODES_MAX; node++) {
         struct subject *s = a->subjects[node];
 
@@ -64,6 +65,7 @@ static uint64_t rest(struct sherd_storage_audit *a, uint64_t now_us)
         s->passed = s->failed = 0;
     }
     a->should_hurry = false;
+    a->began_us = now_us;
     a->phase = COUNTING;
     a->partition = 0;
     return 0;
@@ -145,7 +147,7 @@ static uint64_t begin_challenge(struct sherd_storage_audit *a, uint64_t now_us)
         conclude(s, a->node);
     }
     a->phase = RESTING;
-    a->ended_us = now_us;
+    a->due_us = now_us + MAX(REST_US, REST_FACTOR * (now_us - a->began_us));
     return HURRY_US;
 }
 
