@@ -37,7 +37,7 @@ def tenant_when(name, condition):
     deadline = time.monotonic() + PATIENCE_S
     while not condition(tenant := ask("tenant", "show", name)):
         assert time.monotonic() < deadline, f"the condition never holds: {tenant}"
-        time.sleep(0.5)
+        time.sleep(1)
     return tenant
 
 

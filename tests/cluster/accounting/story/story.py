@@ -32,6 +32,12 @@ def open_accounts():
         ask("tenant", "create", tenant, "--users", user, "--namespaces", ns)
 
 
+def account_when(name, condition):
+    if not IS_FULL:
+        ask("settle", "acme")  # Every command enters the use so far, which saves seconds of waiting.
+    return tenant_when(name, condition)
+
+
 def is_refused(user, key, *options):
     answer = ask("set", key, "-", *options, *user, data=VALUE, code=REFUSED)
     assert answer["outcome"] == "NO_CREDIT", answer
@@ -55,7 +61,7 @@ def pay_and_store():
     assert sherd("get", "cat", *ALICE) == VALUE
     is_refused(ALICE, "dog", "--ttl", "1h")  # The first value has taken more than half.
 
-    acme = tenant_when("acme", lambda t: t["use"]["writes"] == 1 and t["escrow"] > 0)
+    acme = account_when("acme", lambda t: t["use"]["writes"] == 1 and t["escrow"] > 0)
     spent = PER_SECOND * (time.monotonic() - before)
     assert quote["storage"] * (1 - TTL_ROUNDING) - spent <= acme["escrow"] <= quote["storage"], (quote, acme)
     keys = ask("cost", "show", "acme", "--by-key", *ALICE[2:])["keys"]
@@ -72,11 +78,11 @@ def contribute_and_store():
         for number in range(20):  # The operator's data, of which the new node gets a share.
             sherd("set", f"filler-{number}", "-", data=VALUE[: 64 << 10])
     ask("tenant", "set", "coop", "--nodes", node)
-    tenant_when("coop", lambda t: t["available"] > 3 * PRICE_WRITE)
+    account_when("coop", lambda t: t["available"] > 3 * PRICE_WRITE)
     ask("set", "today", "sunny", *BOB)
     assert sherd("get", "today", *BOB) == b"sunny"
 
-    coop = tenant_when("coop", lambda t: t["use"]["writes"] == 1)
+    coop = account_when("coop", lambda t: t["use"]["writes"] == 1)
     assert coop["totals"]["paid_in"] == 0 and coop["totals"]["charged"] >= PRICE_WRITE, coop
     (settled,) = ask("settle", "coop")["tenants"]
     assert settled["earnings"] == 0 and settled["balance"] > 0, settled
@@ -86,7 +92,7 @@ def contribute_and_store():
 def delete_early(price, before_write, after_write):
     shortest = time.monotonic() - after_write
     ask("del", "cat", *ALICE)
-    acme = tenant_when("acme", lambda t: t["escrow"] == 0)
+    acme = account_when("acme", lambda t: t["escrow"] == 0)
     longest = time.monotonic() - before_write
 
     # She has paid for the time that the value was held, and has all the rest back.
@@ -102,7 +108,7 @@ def expire():
     quote = ask("cost", "quote", "--size", "1MiB", "--ttl", "10s", *ALICE)
     before = ask("tenant", "show", "acme")
     ask("set", "brief", "-", "--ttl", "10s", *ALICE, data=VALUE)
-    after = tenant_when("acme", lambda t: t["use"]["writes"] == 2 and t["escrow"] == 0)
+    after = account_when("acme", lambda t: t["use"]["writes"] == 2 and t["escrow"] == 0)
     cost = before["balance"] - after["balance"]
     assert 0.9 * quote["total"] <= cost <= quote["total"] + 2, (quote, before, after)
 
