@@ -5,6 +5,9 @@
 #                           cluster tests under the address and undefined sanitizers.
 #   tests/run.sh --long     Everything, which takes hours: also the slow tests, the release, thread
 #                           sanitizer and clang builds, fuzzing, the model, chaos, coverage, mutants.
+#   tests/run.sh --long PART...
+#                           Only these parts of it: dev, release, simulation, tsan, clang, fuzz,
+#                           model, chaos, coverage, mutants.
 #   tests/run.sh --mutants  Only the mutants: shows that the tests find each planted bug.
 #
 # A stage that fails does not stop the next. The last line is `N passed, N failed`; it counts each
@@ -15,6 +18,7 @@ set -u
 cd "$(dirname "$0")/.." || exit 2
 unset SHERD_BUILD SHERD_SERVER # They would select other programs than those built here.
 jobs=${JOBS:-$(nproc)}
+parts="dev release simulation tsan clang fuzz model chaos coverage mutants"
 passed=0 failed=0 skipped=0 summary=
 
 die() {
@@ -68,26 +72,39 @@ run_mutants() {
 
 run_default() { stage "build dev" build dev && run_tests dev "$@"; }
 
+long_dev() { run_default -C long; }
+long_release() {
+    stage "build release" build release --target release_tests &&
+        run_tests release -C long -L '^(lint|release)$'
+}
+long_simulation() {
+    stage "build simulation" build release --target test_simulation || return
+    stage simulation tests/simulation/run.sh
+    stage "simulation, new seeds" tests/simulation/run.sh --long
+}
+long_tsan() { stage "build tsan" build tsan && run_tests tsan -C long -j "$jobs"; }
+long_clang() { stage "build clang" build clang; }
+long_fuzz() { stage fuzz tests/fuzz/run.sh --long; }
+long_model() { stage model tests/model/run.sh --long; }
+long_chaos() { stage chaos tests/chaos/long.sh; }
+long_coverage() { stage coverage tests/coverage.sh; }
+long_mutants() { run_mutants; }
+
 run_long() {
     stage "dependencies, long" conf/install-deps.sh --long || return
-    run_default -C long
-    if stage "build release" build release --target release_tests; then
-        run_tests release -C long -L '^(lint|release)$'
-        stage simulation tests/simulation/run.sh
-        stage "simulation, new seeds" tests/simulation/run.sh --long
-    fi
-    stage "build tsan" build tsan && run_tests tsan -C long -j "$jobs"
-    stage "build clang" build clang
-    stage fuzz tests/fuzz/run.sh --long
-    stage model tests/model/run.sh --long
-    stage chaos tests/chaos/long.sh
-    stage coverage tests/coverage.sh
-    run_mutants
+    for part in $parts; do "long_$part"; done
 }
 
 case $* in
 '') run=run_default ;;
 --long) run=run_long ;;
+'--long '*)
+    shift
+    for part in "$@"; do
+        case " $parts " in *" $part "*) ;; *) die "there is no part '$part'" ;; esac
+    done
+    run=run_long parts=$*
+    ;;
 --mutants) run=run_mutants ;;
 --help | -h) exec sed -n '2,/^[^#]/s/^# \{0,1\}//p' tests/run.sh ;;
 *) die "unknown option '$*'" ;;
