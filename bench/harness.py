@@ -6,6 +6,7 @@ fields build (a Path), base_port, runs and quick.
 
 import json
 import os
+import shutil
 import signal
 import statistics
 import subprocess
@@ -17,6 +18,7 @@ from pathlib import Path
 HOST = "127.0.0.1"
 PATIENCE_S = 300
 SKIPPED = 77  # the exit code by which a test says that the machine lacks something
+TERMINATED = 128 + signal.SIGTERM
 PROGRAMS = {
     "sherd": "client/cli/sherd",
     "sherd-bench": "bench/sherd-bench",
@@ -31,6 +33,11 @@ def require(condition, text, code=1):
     if not condition:
         print(f"{Path(sys.argv[0]).name}: {text}", file=sys.stderr)
         sys.exit(code)
+
+
+def needs(*tools):
+    for tool in tools:
+        require(shutil.which(tool), f"there is no {tool}: see docs/benchmarking.md", SKIPPED)
 
 
 def program(options, name):
@@ -82,7 +89,12 @@ def resident_bytes(*pids):
 
 def begin():
     """Makes SIGTERM stop all that was started, and prints each line at once."""
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+
+    def stop(*_):
+        signal.signal(signal.SIGTERM, signal.SIG_IGN)  # A second one would interrupt the cleaning up.
+        sys.exit(TERMINATED)
+
+    signal.signal(signal.SIGTERM, stop)
     sys.stdout.reconfigure(line_buffering=True)
 
 
@@ -121,6 +133,12 @@ class Cluster:
 
 
 # ---- Measuring ----
+
+
+def is_wanted(options, size):
+    """Whether --size admits the rows of a size such as "1 KiB", however it was spelt."""
+    plain = lambda text: text.lower().replace(" ", "").removesuffix("b").removesuffix("i")
+    return not options.size or plain(size) in map(plain, options.size)
 
 
 def in_turn(runs, *sides):

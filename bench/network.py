@@ -1,5 +1,6 @@
 """Hosts on one machine: network namespaces on a bridge, optionally behind links of limited rate."""
 
+import json
 import os
 import subprocess
 import sys
@@ -35,7 +36,7 @@ class Host:
         self.enter = "nsenter", "-n", "-t", holder.pid
         self.address, self.port = f"10.0.0.{number}", f"host{number}"
         ip(f"link add {self.port} mtu {mtu} type veth peer eth0 mtu {mtu} netns {holder.pid}")
-        stack.callback(ip, f"link delete {self.port}")
+        stack.callback(attempt, "ip", "link", "delete", self.port)  # The kernel would do it only later.
         ip(f"link set {self.port} master hub up")
         ip("link set lo up", *join("eth0", self.address), enter=self.enter)
 
@@ -44,6 +45,11 @@ class Host:
         shaper = "root", "tbf", "rate", rate, "burst", "128k", "latency", "50ms"
         run("tc", "qdisc", "replace", "dev", self.port, *shaper)
         run(*self.enter, "tc", "qdisc", "replace", "dev", "eth0", *shaper)
+
+    def traffic(self):
+        """The bytes that its limited link has carried in and out, with the headers of each packet."""
+        ends = ((), self.port), (self.enter, "eth0")
+        return [json.loads(run(*enter, *"tc -s -j qdisc show dev".split(), end))[0]["bytes"] for enter, end in ends]
 
 
 def join(device, address):
