@@ -720,6 +720,11 @@ const struct sherd_namespace *sherd_engine_namespace(const struct sherd_engine *
     return e->current.ns;
 }
 
+struct sherd_ecc *sherd_engine_code(const struct sherd_engine *e, const struct sherd_partition *p)
+{
+    return sherd_codes_of(&e->current.codes, p);
+}
+
 void sherd_engine_refresh(struct sherd_engine *e) { sherd_current_map_ask(&e->current, NULL, 0); }
 
 bool sherd_engine_is_behind(const struct sherd_engine *e)

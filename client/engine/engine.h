@@ -15,6 +15,7 @@
 #ifndef SHERD_CLIENT_ENGINE_ENGINE_H
 #define SHERD_CLIENT_ENGINE_ENGINE_H
 
+#include <sherd/ecc.h>
 #include <sherd/sherd.h>
 
 #include "client/base/keys.h"
@@ -106,6 +107,9 @@ static inline int sherd_engine_poll_until(struct sherd_engine *e, const bool *is
 /* The callers' namespace, or NULL: no map yet, or none of the maps so far has it. Valid as a map.
  */
 const struct sherd_namespace *sherd_engine_namespace(const struct sherd_engine *e);
+
+/* The erasure code of a partition of the engine's map. */
+struct sherd_ecc *sherd_engine_code(const struct sherd_engine *e, const struct sherd_partition *p);
 
 /* Whether it is not in the map, but may have been made a moment ago: a newer one is on its way. */
 bool sherd_engine_is_looking(const struct sherd_engine *e);
