@@ -21,12 +21,11 @@ enum bench_exit {
 enum {
     BENCH_FAULTS_MAX = 16,
     BENCH_PROPERTIES_MAX = 32, /* of -P, and of -p */
-    BENCH_CLIENTS_MAX = 256,
+    BENCH_CLIENTS_MAX = 1024,
     BENCH_TARGET_MAX = 10000000,
     BENCH_DAY_S = 24 * 60 * 60,
     BENCH_RECORDS_MAX = 1000000000,
     BENCH_RUNS_MAX = 99,
-    BENCH_GOAL_MAX = 12,
     BENCH_WARMUP_PART = 10, /* of a run comes before it, and is not counted */
 };
 
@@ -34,7 +33,7 @@ struct bench_options {
     int argc; /* the command line, from the command's name on */
     char **argv;
     uint64_t given; /* BENCH_TAKES() of what was given */
-    bool json, help, set, get, zipf, fill, verify, quorum, coalesce, echo, secure, engines;
+    bool json, help, set, get, zipf, fill, verify, quorum, coalesce, echo, engines;
     const char *dir, *conf, *ns, *sherd, *code, *credential; /* NULL: not given, as below */
     const char *workload, *wanted, *format, *csv, *with, *endpoint, *bucket, *steps;
     const char *properties[BENCH_PROPERTIES_MAX + 1]; /* files, up to the first NULL */
@@ -43,7 +42,7 @@ struct bench_options {
     size_t fault_count;
     uint64_t value_size, key_size, records, operations, duration_ms, target;
     uint64_t depth, clients, threads, runs, warmup, seed, timeout_ms;
-    uint64_t node, servers, batch, record, answer, rounds, cell_ms, goal, base_port, near_bytes;
+    uint64_t node, servers, batch, record, answer, rounds, cell_ms, base_port, near_bytes;
     const char *folder; /* the word of a command that takes one */
 };
 
@@ -53,7 +52,6 @@ enum bench_option {
     BENCH_DIR,
     BENCH_CONF,
     BENCH_CREDENTIAL,
-    BENCH_SECURE,
     BENCH_NS,
     BENCH_WORKLOAD,
     BENCH_PROPERTIES,
@@ -96,7 +94,6 @@ enum bench_option {
     BENCH_ANSWER,
     BENCH_ROUNDS,
     BENCH_ECHO,
-    BENCH_GOAL,
     BENCH_ENDPOINT,
     BENCH_BUCKET,
     BENCH_STEPS,

@@ -44,8 +44,6 @@ static const struct row {
                     "the cluster that FILE describes (default: $SHERD_CONF)"},
     [BENCH_CREDENTIAL] = {"credential", TEXT, FIELD(credential), 0, 0, "FILE",
                           "act as the user of this key file (default: $SHERD_CREDENTIAL)"},
-    [BENCH_SECURE] = {"secure", FLAG, FIELD(secure), 0, 0, "",
-                      "the clusters that it starts have keys, and encrypt their traffic"},
     [BENCH_NS] = {"ns", TEXT, FIELD(ns), 0, 0, "NAME", "the namespace of the keys (default: default)"},
     [BENCH_WORKLOAD] = {"workload", TEXT, FIELD(workload), 0, 0, "NAME",
                         "-w: a, b, c, d, e, f, read or write (default: a; compare: write, read)"},
@@ -74,7 +72,7 @@ static const struct row {
     [BENCH_TARGET] = {"target", NUMBER, FIELD(target), 0, BENCH_TARGET_MAX, "RATE",
                       "-target: operations a second that arrive, ended or not; 0: no fixed rate"},
     [BENCH_RUNS] = {"runs", NUMBER, FIELD(runs), 1, BENCH_RUNS_MAX, "N",
-                    "repeat, and report the median run (default: 5; run, load: 1; s3: 3)"},
+                    "repeat, and report the median run (default: 5; run, load: 1; s3, suite: 3)"},
     [BENCH_WARMUP] = {"warmup", NUMBER, FIELD(warmup), 0, BENCH_RECORDS_MAX, "N",
                       "operations before each run; only failures count (default: a tenth)"},
     [BENCH_SEED] = {"seed", NUMBER, FIELD(seed), 0, INT64_MAX, "N",
@@ -123,7 +121,6 @@ static const struct row {
                       "of messages for a set (default: 1, as COMMITs ride along)"},
     [BENCH_ECHO] = {"echo", FLAG, FIELD(echo), 0, 0, "",
                     "be one echo server, and print its endpoint; ceiling starts them so itself"},
-    [BENCH_GOAL] = {"goal", NUMBER, FIELD(goal), 1, BENCH_GOAL_MAX, "N", "only this one (default: all)"},
     [BENCH_ENDPOINT] = {"endpoint", TEXT, FIELD(endpoint), 0, 0, "URL",
                         "of the S3 server, such as http://127.0.0.1:9000"},
     [BENCH_BUCKET] = {"bucket", TEXT, FIELD(bucket), 0, 0, "NAME",
@@ -224,11 +221,10 @@ static int take_words(const struct bench_command *command, int argc, char **argv
                       struct bench_options *out)
 {
     size_t words = (size_t)(argc - optind);
-    bool takes_folder = command->takes_folder && out->goal == 0; /* one goal is only printed */
 
-    if (takes_folder && words == 0 && !out->help)
+    if (command->takes_folder && words == 0 && !out->help)
         return bench_fail(BENCH_USAGE, "%s: and in which folder?", command->name);
-    if (takes_folder && words > 0) {
+    if (command->takes_folder && words > 0) {
         out->folder = argv[optind++];
         words--;
     }

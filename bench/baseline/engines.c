@@ -219,7 +219,7 @@ int bench_engines_compare(const struct bench_options *o)
     c->options = *o;
     if (!bench_is_given(o, BENCH_RECORDS)) c->options.records = RECORDS;
     code = add_trials(c);
-    if (code == 0) code = bench_lab_open(NULL, false, &c->lab);
+    if (code == 0) code = bench_lab_open(&c->lab);
     if (code == 0 && o->base_port != 0)
         bench_lab_move_ports(c->lab, engines[0].place, (uint16_t)o->base_port);
     for (size_t i = 0; i < LEN(engines) && code == 0; i++)

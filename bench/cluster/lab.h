@@ -1,28 +1,30 @@
-/* lab.h - local clusters for measuring, and commands of sherd-bench that are run in them.
+/* lab.h - the local clusters on disk that `compare --engines` measures.
  *
  * They live under $TMPDIR or /tmp. Whatever happens to us, the clusters are stopped and their
  * folders removed. */
 #ifndef SHERD_BENCH_CLUSTER_LAB_H
 #define SHERD_BENCH_CLUSTER_LAB_H
 
-#include <jansson.h>
-
 #include "bench/program.h"
-#include "bench/report/goals.h"
+
+enum bench_place {
+    BENCH_CODED,      /* six nodes at 4+2 */
+    BENCH_REPLICATED, /* three nodes at 1+2 */
+    BENCH_ON_ETCD,    /* three nodes and three members of etcd */
+    BENCH_PLACES,
+};
 
 struct bench_lab;
 
-/* `results`: a folder that commands may name as "$2", or NULL. 0, or an exit code after a
- * report. */
-int bench_lab_open(const char *results, bool is_secure, struct bench_lab **out);
+/* 0, or an exit code after a report. */
+int bench_lab_open(struct bench_lab **out);
 void bench_lab_close(struct bench_lab *lab); /* NULL is allowed */
 
 /* Lets the ports of this place begin at `port`, with those of later places behind them. */
 void bench_lab_move_ports(struct bench_lab *lab, enum bench_place place, uint16_t port);
 
-/* Starts the cluster, unless it runs. 0, or an exit code after a report. */
-int bench_lab_start(struct bench_lab *lab, enum bench_place place);
-void bench_lab_stop(struct bench_lab *lab, enum bench_place place);
+/* Starts the cluster. 0, or an exit code after a report. */
+int bench_lab_start(const struct bench_lab *lab, enum bench_place place);
 
 void bench_lab_conf(const struct bench_lab *lab, enum bench_place place, char out[BENCH_PATH_SIZE]);
 
@@ -34,17 +36,5 @@ struct bench_lab_use {
 };
 
 struct bench_lab_use bench_lab_use(const struct bench_lab *lab, enum bench_place place);
-
-/* 0, or an exit code after a report. */
-int bench_lab_kill(const struct bench_lab *lab, enum bench_place place, unsigned node);
-
-/* From now on the node's answers come so much later; once a cluster. 0, or an
- * exit code after a report. */
-int bench_lab_delay(struct bench_lab *lab, enum bench_place place, unsigned node, unsigned ms);
-
-/* The last line that a command printed: the caller's. NULL after a report: it failed. Where only
- * operations have failed their number is in the line, as "failed". */
-json_t *bench_lab_ask(const struct bench_lab *lab, enum bench_place place, const char *words,
-                      const char *records);
 
 #endif

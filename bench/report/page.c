@@ -1,6 +1,4 @@
 /* page.c - a page with pictures, from what commands of sherd-bench printed as JSON. */
-#include "bench/report/page.h"
-
 #include <errno.h>
 #include <glob.h>
 #include <jansson.h>
@@ -354,37 +352,6 @@ static void draw_seconds(FILE *plot, const char *name, const char *file)
 
 /* ---- The page ---- */
 
-static void write_goals(FILE *page, json_t *all)
-{
-    bool begun = false;
-    json_t *one;
-    size_t i;
-
-    json_array_foreach(all, i, one)
-    {
-        const char *verdict = text_at(one, "verdict");
-        const char *bold = !strcmp(verdict, "missed") || !strcmp(verdict, "failed") ? "**" : "";
-        char stolen[16] = "";
-
-        if (!json_object_get(one, "goal")) continue;
-        if (json_object_get(one, "stolen"))
-            snprintf(stolen, sizeof(stolen), "%.0f %%", 100 * number_at(one, "stolen"));
-        if (!begun)
-            fputs("The median is the ratio of both sides' medians; from and to are ratios within a "
-                  "run.\n"
-                  "Stolen is the processors' time that a hypervisor gave to others meanwhile.\n\n"
-                  "| # | what | median | from | to | stolen | wanted | |\n"
-                  "| -: | ---- | -----: | ---: | -: | -----: | ------ | - |\n",
-                  page);
-        begun = true;
-        fprintf(page, "| %.0f | %s | %.3g | %.3g | %.3g | %s | %s | %s%s%s |\n",
-                number_at(one, "goal"), text_at(one, "what"), number_at(one, "median"),
-                number_at(one, "least"), number_at(one, "most"), stolen, text_at(one, "wanted"),
-                bold, verdict, bold);
-    }
-    fputc('\n', page);
-}
-
 static void show(FILE *page, const char *name, const char *title)
 {
     fprintf(page, "![%s](%s.svg)\n\n", title, name);
@@ -506,7 +473,6 @@ static void write_page(FILE *page, FILE *plot, const struct input *in)
 
     fputs("# What was measured\n\n", page);
     bench_host_describe(page);
-    write_goals(page, all);
     for (size_t i = 0; i < LEN(pictures); i++) {
         json_t *lines = choose_lines(&pictures[i], all);
         if (json_object_size(lines) > 0) {
@@ -524,7 +490,7 @@ static void write_page(FILE *page, FILE *plot, const struct input *in)
     write_comparisons(page, all);
 }
 
-int bench_page_check(void)
+static int check_gnuplot(void)
 {
     if (system("gnuplot --version >/dev/null 2>&1") == 0) return 0;
     return bench_fail(BENCH_ENVIRONMENT,
@@ -537,7 +503,7 @@ static int write_files(const char *folder, const struct input *in)
     FILE *page, *plot;
     bool good;
 
-    if (bench_page_check() != 0) return BENCH_ENVIRONMENT;
+    if (check_gnuplot() != 0) return BENCH_ENVIRONMENT;
     page = fopen("report.md", "we");
     if (!page) return bench_fail(BENCH_ENVIRONMENT, "%s/report.md: %s", folder, strerror(errno));
     plot = popen("gnuplot", "we");
@@ -549,7 +515,7 @@ static int write_files(const char *folder, const struct input *in)
     return 0;
 }
 
-int bench_page_write(const char *folder)
+static int write_folder(const char *folder)
 {
     struct input in;
     int code;
@@ -563,15 +529,15 @@ int bench_page_write(const char *folder)
     return code;
 }
 
-static int run(const struct bench_options *o) { return bench_page_write(o->folder); }
+static int run(const struct bench_options *o) { return write_folder(o->folder); }
 
 const struct bench_command bench_report = {
     .name = "report",
     .summary = "a page with pictures, from the JSON that other commands printed into files",
     .help = "Reads all lines of DIR/*.json, and the seconds of runs in DIR/*.csv. Writes\n"
-            "DIR/report.md: the goals of suite, tables of what run, load and compare printed, the\n"
-            "latencies of runs, and lines where three runs differ in --depth alone, or in --value\n"
-            "(and maybe --records), or three of held in --value.\n\n"
+            "DIR/report.md: tables of what run, load and compare printed, the latencies of runs,\n"
+            "and lines where three runs differ in --depth alone, or in --value (and maybe\n"
+            "--records), or three of held in --value.\n\n"
             "  sherd-bench run --dir /tmp/six -w b --csv results/b.csv --json >results/b.json\n"
             "  sherd-bench report results\n",
     .takes_folder = true,

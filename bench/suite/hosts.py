@@ -5,12 +5,12 @@ because it stands for many clients.
 """
 
 import collections
+import contextlib
 import json
-import shutil
 import time
 
 import network
-from harness import background, in_turn, is_wanted, needs, program, ratio, require, run, scratch, wait_for
+from harness import attempt, background, in_turn, is_wanted, needs, program, ratio, require, run, scratch, wait_for
 from suite.redis_hosts import Redis
 
 HOSTS, RATE = 6, "200mbit"
@@ -39,7 +39,7 @@ class Sherd:
 
     def start(self, node, *words):
         conf, state = self.folder / f"node-{node}.conf", self.folder / f"node-{node}.state"
-        state.mkdir()
+        state.mkdir(exist_ok=True)
         settings = {"state_dir": state, "keeper_dir": self.folder / "keeper", "max_memory": "2GiB", "recovery_rate": 0}
         conf.write_text(self.conf.read_text() + "".join(f'{name} = "{value}"\n' for name, value in settings.items()))
         server = program(self.options, "sherd-server"), "--config", conf, "--self", node, "--log-level", "error"
@@ -57,6 +57,29 @@ class Sherd:
         workload = "-w", "write" if operation == "set" else "read", "--wanted", "ordered"
         result = self.bench(size, "run", *workload, "--duration", f"{seconds * 1000:.0f}ms", "--warmup", size.in_flight)
         return size.in_flight + sum(kind["done"] for kind in result["kinds"].values()), result["ops_s"]
+
+    def status(self):
+        return json.loads(attempt(program(self.options, "sherd"), "--conf", self.conf, "status", "--json").stdout)
+
+    def rebuild(self):
+        """Kills a node, and returns the seconds until an empty one votes in all its partitions."""
+        status = json.loads(self.sherd("status", "--wait", 60, "--json"))
+        node = (status["keeper"]["node"] + 1) % HOSTS  # The keeper's failover is not what is measured.
+        before = status["nodes"][node]["stats"]
+
+        def rebuilt():
+            now = self.status()["nodes"][node].get("stats")
+            is_new = now and now["incarnation"] != before["incarnation"]
+            return is_new and now["partitions"]["voting"] == before["partitions"]["voting"] and now
+
+        self.servers[node].kill()
+        self.servers[node].wait()
+        started = time.monotonic()
+        self.servers[node] = self.start(node, "--store-lost")
+        after = wait_for("the rebuild", rebuilt, patience_s=120)
+        seconds = time.monotonic() - started
+        require(after["store"]["shards"] >= before["store"]["shards"], "the rebuilt node lacks shards")
+        return seconds
 
 
 def start(stack, options):
@@ -97,3 +120,14 @@ def measure_rates(stack, options, results):
             row = {"Operation": f"{operation} {size.name}", "sherd, ops/s": ours, "Redis, ops/s": theirs}
             row |= {"Times as fast": ratio(ours, theirs), "sherd, bytes": our_bytes, "Redis, bytes": their_bytes}
             results.add("hosts", row)
+
+
+def measure_rebuilds(_stack, options, results):
+    for size in sizes_of(options, REBUILT):
+        with contextlib.ExitStack() as stack:
+            sherd, redis = start(stack, options)
+            sherd.bench(size, "load")
+            redis.load(size.bytes, size.records, size.in_flight)
+            ours, theirs = in_turn(options.runs, sherd.rebuild, lambda: redis.rebuild(sherd.hosts[-1]))
+        row = {"Value": size.name, "MB of values": size.bytes * size.records / 1e6}
+        results.add("host-rebuild", row | {"sherd, s": ours, "Redis, s": theirs, "Times as fast": ratio(theirs, ours)})

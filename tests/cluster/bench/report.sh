@@ -1,22 +1,20 @@
 #!/bin/sh
-# report.sh: what sherd-bench suite prints of a goal, and what sherd-bench report makes of files.
+# report.sh: how sherd-bench suite starts its script, and what sherd-bench report makes of files.
 # shellcheck disable=SC2154 # work and out are lib.sh's
 set -u
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
 bench() { "$SHERD_BUILD/bench/sherd-bench" "$@"; }
 
-# How fast it is does not matter here: the exit code must agree with the table.
-bench suite --goal 1 --runs 1 >"$out" 2>"$err"
-code=$?
-[ ! -s "$err" ] || fail "goal 1: $(cat "$err")"
-[ "$(grep -cE '% stolen  at least 0.9  (met|missed)$' "$out")" = 18 ] || fail "goal 1: $(cat "$out")"
-[ "$code" = "$(grep -c -m 1 'missed$' "$out")" ] || fail "exit code $code after: $(cat "$out")"
 expect 2 bench suite; says "and in which folder?"
-expect 2 bench suite --goal 1 "$work"; says "is one word too many"
-if ! ldd "$SHERD_BUILD/bench/sherd-bench" | grep -q nghttp2; then # said at once, not in an hour
-    expect 6 timeout 60 "$SHERD_BUILD/bench/sherd-bench" suite "$work/suite"; says "which etcd needs"
-fi
+[ -x "$SHERD_BUILD/bench/performance.py" ] || fail "the build folder lacks the script"
+mkdir -p "$work/a build/bench"
+cp "$SHERD_BUILD/bench/sherd-bench" "$work/a build/bench"
+expect 6 "$work/a build/bench/sherd-bench" suite results; says "needs the source tree"
+printf '#!/bin/sh\nprintf "<%%s>" "$@"\nexit 1\n' >"$work/a build/bench/performance.py"
+chmod +x "$work/a build/bench/performance.py"
+expect 1 "$work/a build/bench/sherd-bench" suite --runs 2 "my results"
+grep -qF '/a build><--only=suite><--out=my results><--runs=2>' "$out" || fail "the script got $(cat "$out")"
 
 # The tests install no gnuplot: this one only keeps what it is to draw.
 results=$work/results
@@ -29,17 +27,18 @@ expect 2 bench report "$results"; says "has no results"
 
 head=run,seconds,ops_s,p50_us,p99_us,max_us,failed
 printf '%s\n' $head 1,1.0,4994,532,2294,5063,0 1,2.0,4990,530,2290,5060,0 >"$results/b.csv"
-printf '%s\n' '{"goal":7,"what":"get","median":1.5,"least":1,"most":2,"stolen":0.25,"wanted":"at most 1.3","verdict":"missed"}' \
-    '' >"$results/goals.json"
+printf '%s\n' '{"workload":"c","records":7,"value":8,"ops_s":5,"latency_us":{"p50":1,"p99":2}}' \
+    '' >"$results/one.json"
 printf '%s\n' $head 1,0.0,10,1,1,1,0 >"$results/short.csv" # of a run that took a moment
 mkdir "$results/folder.csv"
 expect 0 bench report "$results"
-row='| 7 | get | 1.5 | 1 | 2 | 25 % | at most 1.3 | **missed** |'
+row='| c | 7 | 8 | 0 | 5 | 1 | 2 | 0 |'
 grep -qxF "$row" "$results/report.md" || fail "the page: $(cat "$results/report.md")"
 grep -qF "congestion control: $(cat /proc/sys/net/ipv4/tcp_congestion_control)." "$results/report.md" ||
     fail "the machine: $(head -n 4 "$results/report.md")"
 grep -qF "plot './b.csv'" "$results/drawn" || fail "the seconds are not drawn"
 ! grep -F short "$results/drawn" || fail "no seconds are drawn"
+rm "$results/one.json"
 
 # Runs that make no line still show their latencies.
 for name in a b; do
@@ -86,9 +85,9 @@ refuse() { # FILE COMPLAINT LINE...
     shift 2
     printf '%s\n' "$@" >"$file"
     expect 2 bench report "$results"; says "$complaint"
-    grep -qxF "$row" "$results/report.md" || fail "the page is gone after: $complaint"
+    grep -qF 'system(1)' "$results/report.md" || fail "the page is gone after: $complaint"
     rm "$file"
 }
-refuse cut.json "cut.json, result 2:" '{"goal":1}' '{"goal":2,"wha'
+refuse cut.json "cut.json, result 2:" '{"value":1}' '{"value":2,"wha'
 refuse other.csv "other.csv was not written by --csv" a,b 1,2
 refuse cut.csv "cut.csv:3: seven numbers" $head 1,1,1,1,1,1,1 1,2,3
