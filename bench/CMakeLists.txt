@@ -16,6 +16,8 @@ target_include_directories(sherd_bench PRIVATE ${PROJECT_SOURCE_DIR}) # "bench/r
 target_link_libraries(sherd_bench PRIVATE sherd_flags sherd sherd_coord sherd_ecc
   PkgConfig::CURL PkgConfig::MD PkgConfig::ISAL PkgConfig::ZMQ PkgConfig::JANSSON PkgConfig::BSD Threads::Threads m)
 install(TARGETS sherd_bench COMPONENT cli)
+# `sherd-bench suite` looks for the script beside itself.
+file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/performance.py ${CMAKE_CURRENT_BINARY_DIR}/performance.py SYMBOLIC)
 
 # What a durable store does by itself: beside the server, not a user of the public headers.
 if(TARGET sherd_server_core)
