@@ -91,7 +91,8 @@ static bool hand_out_items(const struct key_scan *k, const struct sherd_list_pag
 /* Sets `is_over`, unless the namespace is not ordered and nothing has been handed out. */
 static int list_keys(struct key_scan *k, const struct sherd_scan_options *o)
 {
-    const struct sherd_list_options options = {o->ns, o->prefix, o->after, o->delimiter};
+    const struct sherd_list_options options = {
+        .ns = o->ns, .prefix = o->prefix, .after = o->after, .delimiter = o->delimiter};
     struct scan *s = &k->scan;
     struct sherd_engine *e = sherd_client_engine(s->client);
     struct sherd_lister *lister = NULL;

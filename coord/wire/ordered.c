@@ -24,6 +24,7 @@ struct sherd_request sherd_ordered_request(const struct sherd_ordered_query *q,
     put_namespace(buffer, q->prefix);
     at = sherd_bytes_put_u8(at, q->start);
     at = sherd_bytes_put_u16(at, q->count);
+    at = sherd_bytes_put_u16(at, q->value_max);
     at = put_key(at, q->prefix);
     at = put_key(at, q->from);
     at = sherd_bytes_put_u8(at, (uint8_t)q->delimiter.size);
@@ -46,6 +47,7 @@ int sherd_ordered_query_decode(const struct sherd_request *r, struct sherd_order
 
     out->start = sherd_bytes_take_u8(&in);
     out->count = sherd_bytes_take_u16(&in);
+    out->value_max = sherd_bytes_take_u16(&in);
     out->prefix = take_key(&in, true);
     out->from = take_key(&in, true);
     out->delimiter = sherd_bytes_take(&in, sherd_bytes_take_u8(&in));

@@ -16,7 +16,7 @@
 
 enum {
     SHERD_ORDERED_DELIMITER_MAX = 255,
-    SHERD_ORDERED_QUERY_BYTES_MAX = 8 + 2 * SHERD_KEY_BYTES_MAX + SHERD_ORDERED_DELIMITER_MAX,
+    SHERD_ORDERED_QUERY_BYTES_MAX = 10 + 2 * SHERD_KEY_BYTES_MAX + SHERD_ORDERED_DELIMITER_MAX,
     SHERD_ORDERED_ROOM_BYTES = SHERD_KEY_PREFIX_BYTES + SHERD_ORDERED_QUERY_BYTES_MAX,
     SHERD_ORDERED_HEAD_BYTES = 5,
     SHERD_ORDERED_HOLDING_BYTES = 15,
@@ -36,6 +36,8 @@ struct sherd_ordered_query {
     /* From 1. The page ends after so many records that hold a decided value, or earlier if the node
      * has done enough work for one request. */
     uint16_t count;
+    /* A node may add its shard of a value that has at most so many coded bytes. 0: of none. */
+    uint16_t value_max;
 };
 
 /* Makes the request, whose key and body lie in `buffer`. The sizes must be within their limits. */
@@ -70,7 +72,7 @@ struct sherd_ordered_item {
     /* The node holds a decided value here, and so has left out the later keys with the same common
      * prefix. The page says nothing about those. */
     bool skips;
-    uint8_t count; /* from 1; the entries have no shards */
+    uint8_t count; /* from 1; at most the last entry comes with its shard */
     struct sherd_entry entries[SHERD_ENTRIES_MAX];
 };
 

@@ -27,14 +27,15 @@ struct sherd_listing {
     const struct sherd_stores *stores;
     const struct sherd_metadata *metadata;
     const struct sherd_signals *signals;
-    const struct sherd_load *load;
     const struct sherd_eviction *eviction;
+    struct sherd_load *load;
     struct sherd_records *records;
     struct sherd_work_queues *queues;
     struct sherd_changes *changes;
     struct sherd_counters *counters;
 
     uint64_t slices_end_us;             /* for the pages of this turn; 0: none was asked for yet */
+    size_t ordered_shard_bytes;         /* in the ordered pages of this turn */
     struct sherd_writer_buffer page;    /* the body of the last answer */
     uint8_t digest[SHERD_DIGEST_BYTES]; /* ... if that was a digest */
     struct sherd_writer_buffer repair_page; /* of LIST REPAIR: the last one, until it has arrived */
@@ -43,7 +44,11 @@ struct sherd_listing {
 
 void sherd_listing_fini(struct sherd_listing *l);
 
-static inline void sherd_listing_begin_turn(struct sherd_listing *l) { l->slices_end_us = 0; }
+static inline void sherd_listing_begin_turn(struct sherd_listing *l)
+{
+    l->slices_end_us = 0;
+    l->ordered_shard_bytes = 0;
+}
 
 /* Fills the answer, a PAGE. Its body lies in `l`, or behind the end of `reply`, to which the answer
  * must be added next. The pages that others than nodes may ask for name only keys that `rights` may

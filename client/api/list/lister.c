@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "client/api/list/merge.h"
+#include "client/api/list/values.h"
 #include "client/api/scan_page.h"
 #include "client/api/scan_probe.h"
 #include "client/base/clock.h"
@@ -44,6 +45,7 @@ struct sherd_lister {
     size_t wanted;
     struct sherd_page_buffer buffer;
     struct sherd_list_item *items;
+    struct sherd_page_values values;
     struct sherd_merge *merge;
     struct sherd_position position; /* behind the last key that was looked at */
     struct sherd_listed listed;
@@ -189,6 +191,7 @@ static bool open_merge(struct sherd_lister *l)
         .delimiter = l->query.delimiter,
         .position = &l->position,
         .count = l->wanted + 1 - l->buffer.count,
+        .value_max = l->values.value_max,
         .timeout_ms = sherd_client_timeout_ms(l->client),
         .passes_slow = !l->has_failed,
     };
@@ -239,10 +242,20 @@ static void add_item(struct sherd_lister *l)
                                       .is_prefix = true};
         version = (struct sherd_version){0};
     }
-    if (sherd_page_buffer_add(&l->buffer, &item, version) < 0)
+    if (sherd_page_buffer_add(&l->buffer, &item, version) < 0) {
         l->failure = SHERD_NO_MEMORY;
-    else
-        sherd_position_set(&l->handed_out, l->position.start, sherd_position_key(&l->position));
+        return;
+    }
+    sherd_position_set(&l->handed_out, l->position.start, sherd_position_key(&l->position));
+
+    struct sherd_list_item *added = &l->items[l->buffer.count - 1];
+
+    *added = (struct sherd_list_item){.size = item.size,
+                                      .version = version,
+                                      .is_lost = item.is_lost,
+                                      .is_prefix = item.is_prefix};
+    if (!item.is_prefix && !item.is_lost)
+        sherd_page_values_add(&l->values, l->engine, &l->listed, added);
 }
 
 /* Returns false while the probe waits. */
@@ -298,15 +311,9 @@ static void hand_out(void *context)
     sherd_probe_fini(&l->probe);
     l->probe.state = SHERD_PROBE_IDLE;
     sherd_page_buffer_seal(&l->buffer);
-    for (size_t i = 0; i < l->buffer.count; i++) {
-        const struct sherd_scanned *key = &l->buffer.keys[i];
-
-        l->items[i] = (struct sherd_list_item){.key = key->key,
-                                               .size = key->size,
-                                               .version = l->buffer.versions[i],
-                                               .is_lost = key->is_lost,
-                                               .is_prefix = key->is_prefix};
-    }
+    for (size_t i = 0; i < l->buffer.count; i++)
+        l->items[i].key = l->buffer.keys[i].key;
+    sherd_page_values_seal(&l->values, l->items, l->buffer.count);
     *l->page = (struct sherd_list_page){
         .items = l->items, .count = l->buffer.count, .has_more = l->has_more};
     l->page = NULL;
@@ -369,6 +376,7 @@ int sherd_list_begin(struct sherd_client *c, const struct sherd_list_options *op
     l->client = l->probe.client = c;
     l->engine = sherd_client_engine(c);
     l->is_reserved = is_reserved;
+    l->options.with_values = options->with_values;
     l->options.ns = sherd_ns_number(options->ns);
     l->options.prefix = copy_text(&at, options->prefix.data, options->prefix.size);
     l->options.after = copy_text(&at, options->after.data, after_size);
@@ -390,6 +398,7 @@ int sherd_list_submit(struct sherd_lister *l, size_t count, struct sherd_list_pa
     if (!items) return -ENOMEM;
     l->items = items;
     sherd_page_buffer_clear(&l->buffer);
+    sherd_page_values_begin(&l->values, l->options.with_values ? count : 0);
     l->page = page;
     l->wanted = count;
     l->failure = SHERD_OK;
@@ -416,6 +425,7 @@ void sherd_list_end(struct sherd_lister *l)
     close_merge(l);
     sherd_probe_fini(&l->probe);
     sherd_page_buffer_fini(&l->buffer);
+    sherd_page_values_fini(&l->values);
     free(l->items);
     free(l);
 }

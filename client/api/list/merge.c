@@ -163,6 +163,16 @@ static const struct sherd_source *lowest_of(const struct sherd_merge *m)
     return lowest;
 }
 
+static void take_shard(const struct sherd_ordered_item *item, uint8_t slot,
+                       struct sherd_listed *out)
+{
+    const struct sherd_entry *newest = &item->entries[item->count - 1];
+
+    out->shards[slot] = newest->shard;
+    out->crc[slot] = newest->crc;
+    out->shard_version[slot] = newest->version;
+}
+
 /* A voter whose page passes the key by has answered that it holds nothing. */
 static void fold(const struct sherd_merge *m, unsigned part, struct sherd_listed *out)
 {
@@ -178,6 +188,7 @@ static void fold(const struct sherd_merge *m, unsigned part, struct sherd_listed
         sherd_answers_add_fence(&out->answers, v->votes[part].fence, has_key);
         sherd_answers_add(&out->answers, sherd_slots_first(slots), s->item.entries,
                           has_key ? s->item.count : 0);
+        if (has_key) take_shard(&s->item, sherd_slots_first(slots), out);
     }
 }
 
@@ -242,6 +253,17 @@ static uint16_t records_for(const struct sherd_merge *m, uint16_t held)
     return (uint16_t)count;
 }
 
+/* In a large cluster, the spare records of all nodes outnumber those of a short page. */
+static void ask_for_values(struct sherd_merge *m, const struct sherd_namespace *ns)
+{
+    size_t asked = 0, needed = m->options.count * (ns->k + ns->m);
+
+    for (size_t i = 0; i < m->count; i++)
+        asked += m->voters[i].source.query.count;
+    for (size_t i = 0; i < m->count && asked <= 2 * needed; i++)
+        m->voters[i].source.query.value_max = m->options.value_max;
+}
+
 int sherd_merge_open(struct sherd_engine *e, const struct sherd_namespace *ns,
                      const struct sherd_merge_options *options, struct sherd_merge **out)
 {
@@ -276,6 +298,7 @@ int sherd_merge_open(struct sherd_engine *e, const struct sherd_namespace *ns,
                                                        .delimiter = options->delimiter,
                                                        .count = records_for(m, held[node])};
     }
+    ask_for_values(m, ns);
     *out = m;
     return 0;
 }

@@ -16,8 +16,9 @@ struct sherd_merge_options {
     struct sherd_bytes prefix, delimiter;  /* borrowed */
     const struct sherd_position *position; /* borrowed; the owner moves it past each key */
     size_t count;                          /* items that the owner expects to take */
-    uint32_t timeout_ms;                   /* of one page of one node */
-    bool passes_slow; /* does without slow nodes if the others suffice; else it fails */
+    uint16_t value_max;  /* as in a query; it is ignored if most shards would come in vain */
+    uint32_t timeout_ms; /* of one page of one node */
+    bool passes_slow;    /* does without slow nodes if the others suffice; else it fails */
 };
 
 enum sherd_merge_state {
@@ -38,7 +39,8 @@ int sherd_merge_open(struct sherd_engine *e, const struct sherd_namespace *ns,
 void sherd_merge_close(struct sherd_merge *m);
 
 /* After KEY, *out has the first key behind the position, with its hash and answers, until the next
- * call. There are no answers if none counts. */
+ * call. There are no answers if none counts. Shards have not been checked, and count only for the
+ * slots that are `pieces` of an answer. */
 enum sherd_merge_state sherd_merge_next(struct sherd_merge *m, struct sherd_listed *out);
 
 #endif

@@ -14,6 +14,10 @@ extern "C" {
 
 enum { SHERD_LIST_PAGE_MAX = 4096, SHERD_LIST_DELIMITER_MAX = 255 };
 
+/* With its attributes, a value that comes with its key has at most SHERD_LIST_VALUE_MAX bytes, and
+ * at most SHERD_LIST_VALUES_BYTES divided by the `count` of its page. */
+enum { SHERD_LIST_VALUE_MAX = 16 << 10, SHERD_LIST_VALUES_BYTES = 2 << 20 };
+
 struct sherd_lister;
 
 struct sherd_list_options {
@@ -25,6 +29,9 @@ struct sherd_list_options {
     /* If not empty, the keys that contain it behind `prefix` are rolled up: each common prefix, up
      * to and including the delimiter, is one item. */
     struct sherd_bytes delimiter;
+    /* Small values come with their keys where that takes no further request. Any item may come
+     * without its value, and the caller then reads it with a GET. */
+    bool with_values;
 };
 
 struct sherd_list_item {
@@ -33,6 +40,8 @@ struct sherd_list_item {
     struct sherd_version version;
     bool is_lost;
     bool is_prefix;
+    bool has_value; /* the next two are those of `version`, and have passed their checksum */
+    struct sherd_bytes value, attributes;
 };
 
 /* Valid until the next call on the lister. */

@@ -8,8 +8,9 @@
 #include "server/common/bits.h"
 
 enum {
-    PAGE_BYTES = 1 << 20, /* it ends with the item that passes this */
-    VISITS_MAX = 8192,    /* keys looked at for one page */
+    PAGE_BYTES = 1 << 20,       /* it ends with the item that passes this */
+    VISITS_MAX = 8192,          /* keys looked at for one page */
+    TURN_SHARD_BYTES = 4 << 20, /* further pages of a turn have no shards */
     BATCH_KEYS = 32,
     BATCH_BYTES = 4096,
 };
@@ -17,6 +18,7 @@ enum {
 struct batch {
     size_t count;
     struct sherd_store_key keys[BATCH_KEYS];
+    bool loads_shards[BATCH_KEYS];
     uint8_t bytes[BATCH_BYTES];
 };
 
@@ -24,6 +26,7 @@ struct walk {
     struct sherd_listing *listing;
     struct sherd_ordered_query query;
     bool is_in_memory;
+    uint8_t k;
     uint8_t served[SHERD_PARTITIONS / 8];
     uint64_t time_ms;
     unsigned values; /* on the page */
@@ -94,9 +97,49 @@ static bool holds_value(const struct sherd_record *record, uint64_t time_ms)
            !sherd_meta_is_expired(&newest->meta, time_ms);
 }
 
+/* A read in the other namespaces does more than to return the value: it is charged, keeps the value
+ * in the cache, or refreshes it from the origin. */
+static bool lists_values(const struct sherd_namespace *ns)
+{
+    return ns->tenant == 0 && ns->kind != SHERD_CACHE && ns->origin[0] == '\0';
+}
+
+/* Only the data shards are sent, which together are as large as the value. */
+static bool may_send_shard(const struct walk *w, const struct sherd_store_key *key)
+{
+    const struct sherd_listing *l = w->listing;
+
+    return w->query.value_max != 0 && sherd_bit(w->served, key->partition) &&
+           l->partitions->states[key->partition].slot < w->k &&
+           l->ordered_shard_bytes < TURN_SHARD_BYTES &&
+           sherd_ordered_common_prefix(&w->query, key->key) == 0;
+}
+
+/* A store on disk loads all shards of a record or none. */
+static bool is_small(const struct walk *w, const struct sherd_record *record)
+{
+    for (uint8_t i = 0; i < record->count; i++)
+        if (sherd_meta_coded_size(&record->entries[i].meta) > w->query.value_max) return false;
+    return true;
+}
+
+static void trim_shards(struct walk *w, const struct sherd_store_key *key,
+                        struct sherd_record *record)
+{
+    struct sherd_listing *l = w->listing;
+    struct sherd_entry *newest = &record->entries[record->count - 1];
+
+    for (struct sherd_entry *e = record->entries; e < newest; e++)
+        e->shard = (struct sherd_bytes){NULL, 0};
+    if (newest->has_shard && newest->shard.data && may_send_shard(w, key) && is_small(w, record))
+        l->ordered_shard_bytes += newest->shard.size;
+    else
+        newest->shard = (struct sherd_bytes){NULL, 0};
+}
+
 /* Puts the record of the key at the position on the page, and moves on. Returns 0; -EBUSY if the
  * page must end before this key; or another negative errno if the page is worthless. */
-static int visit(struct walk *w, const struct sherd_store_key *key)
+static int visit(struct walk *w, const struct sherd_store_key *key, bool loads_shards)
 {
     struct sherd_listing *l = w->listing;
     struct sherd_record record;
@@ -104,15 +147,14 @@ static int visit(struct walk *w, const struct sherd_store_key *key)
 
     record.count = 0;
     if (sherd_bit(w->served, key->partition)) {
-        int rc = sherd_records_load(l->records, key, false, &record);
+        int rc = sherd_records_load(l->records, key, loads_shards, &record);
 
         if (rc < 0) return rc;
         if (record.count == 0) sherd_index_remove(&l->records->index, w->is_in_memory, key->key);
     }
     if (record.count != 0) {
         if (!sherd_listing_show(l, key, &record)) return -EBUSY;
-        for (uint8_t i = 0; i < record.count; i++)
-            record.entries[i].shard = (struct sherd_bytes){NULL, 0};
+        trim_shards(w, key, &record);
         if (holds_value(&record, w->time_ms)) {
             skipped = sherd_ordered_common_prefix(&w->query, key->key);
             w->values++;
@@ -129,11 +171,34 @@ static int visit(struct walk *w, const struct sherd_store_key *key)
     return 0;
 }
 
-/* Takes the next keys from the index, and has the store fetch their records together. Only
- * the last can have a common prefix, which may be skipped. */
+/* Has the store fetch the records together, and then the shards that are to be sent. */
+static int fetch_batch(struct walk *w, struct batch *b)
+{
+    struct sherd_records *records = w->listing->records;
+    struct sherd_store *store = sherd_stores_of(records->stores, b->keys[0].partition);
+    bool loads_any = false;
+
+    memset(b->loads_shards, 0, sizeof(b->loads_shards));
+    if (b->count > 1) store->ops->expect(store, b->keys, b->loads_shards, b->count);
+    for (size_t i = 0; i < b->count && !store->ops->has_shards_at_hand; i++) {
+        struct sherd_record record;
+
+        if (!may_send_shard(w, &b->keys[i])) continue;
+
+        int rc = sherd_records_load(records, &b->keys[i], false, &record);
+
+        if (rc < 0) return rc;
+        b->loads_shards[i] = is_small(w, &record);
+        loads_any |= b->loads_shards[i];
+    }
+    if (loads_any) store->ops->expect(store, b->keys, b->loads_shards, b->count);
+    return 0;
+}
+
+/* Takes the next keys from the index. Only the last can have a common prefix, which may be
+ * skipped. */
 static int take_batch(struct walk *w, struct batch *b)
 {
-    static const bool without_shards[BATCH_KEYS];
     struct sherd_records *records = w->listing->records;
     size_t wanted = MIN(BATCH_KEYS, w->query.count - w->values + 1), used = 0;
     struct sherd_key_position at;
@@ -152,12 +217,7 @@ static int take_batch(struct walk *w, struct batch *b)
         b->keys[b->count++] = sherd_records_key(records, key);
         if (sherd_ordered_common_prefix(&w->query, key) != 0) break;
     }
-    if (b->count > 1) {
-        struct sherd_store *store = sherd_stores_of(records->stores, b->keys[0].partition);
-
-        store->ops->expect(store, b->keys, without_shards, b->count);
-    }
-    return 0;
+    return b->count == 0 ? 0 : fetch_batch(w, b);
 }
 
 /* Returns the state of the page, or a negative errno. Each page moves on by at least one key. */
@@ -178,7 +238,7 @@ static int put_items(struct walk *w)
             if (is_late || w->values == w->query.count || visits == VISITS_MAX ||
                 l->page.size >= PAGE_BYTES)
                 return SHERD_ORDERED_MORE;
-            rc = visit(w, &batch.keys[i]);
+            rc = visit(w, &batch.keys[i], batch.loads_shards[i]);
             if (rc < 0) return rc == -EBUSY && visits > 0 ? SHERD_ORDERED_MORE : rc;
         }
     }
@@ -223,8 +283,14 @@ enum sherd_reason sherd_ordered_answer(struct sherd_listing *l, const struct she
     /* Who may see one key of a key space may see all of them. */
     if (!sherd_rights_may_see(rights, sherd_key_position_view(&first))) return SHERD_REASON_DENIED;
     w.is_in_memory = sherd_stores_is_in_memory(l->stores, ns->first);
+    w.k = ns->k;
+    if (!lists_values(ns)) w.query.value_max = 0;
     go_to_start(&w, sherd_key_position_view(&first));
     if (make_page(&w, ns) < 0) return SHERD_REASON_FULL;
+    /* Such a page takes the place of reads, to which repairs give way. */
+    if (w.query.value_max != 0)
+        sherd_load_add(l->load, l->clock->now_ms,
+                       SHERD_LOAD_REQUEST_MS + l->page.size / SHERD_LOAD_BYTES_A_MS);
     *out = (struct sherd_bytes){l->page.data, l->page.size};
     return SHERD_REASON_NONE;
 }

@@ -39,6 +39,7 @@ static struct key keys[KEYS]; /* all that the letters make, sorted */
 static struct space spaces[SPACES];
 static struct sherd_client *client;
 static struct test test;
+static unsigned listed_values;
 static atomic_bool is_over;
 static atomic_uint acknowledged; /* the writer's keys below this number have been written */
 
@@ -148,6 +149,10 @@ static void expect_page(const struct space *s, struct query *q, const struct she
                       q->prefix.bytes, q->delimiter, (int)i->key.size, (const char *)i->key.data,
                       q->last.bytes);
         TEST_CHECK(i->size == q->size && i->is_prefix == (q->size == 0) && !i->is_lost);
+        if (!i->has_value) continue;
+        TEST_CHECK(!i->is_prefix && i->value.size == q->size &&
+                   memcmp(i->value.data, "12345678", q->size) == 0);
+        listed_values++;
     }
 
     struct query ahead = *q;
@@ -169,8 +174,11 @@ static void compare(struct space *s)
     q.prefix.size = strlen(q.prefix.bytes);
     if (test_below(&test.random, 2)) q.last = keys[test_below(&test.random, KEYS)];
 
-    const struct sherd_list_options options = {s->ns, text(q.prefix.bytes), text(q.last.bytes),
-                                               text(q.delimiter)};
+    const struct sherd_list_options options = {.ns = s->ns,
+                                               .prefix = text(q.prefix.bytes),
+                                               .after = text(q.last.bytes),
+                                               .delimiter = text(q.delimiter),
+                                               .with_values = test_below(&test.random, 2)};
 
     TEST_CHECK(sherd_list_begin(client, &options, &l) == 0);
     while (page.has_more) {
@@ -340,7 +348,7 @@ int main(int argc, char **argv)
     run_rounds("it goes on", anchor.ns);
     is_over = true;
     pthread_join(thread, NULL);
-    TEST_CHECK(acknowledged > 1);
+    TEST_CHECK(acknowledged > 1 && listed_values > 0);
     sherd_close(writer);
     sherd_close(client);
     cluster_down(&c);

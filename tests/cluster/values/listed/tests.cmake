@@ -1,0 +1,1 @@
+sherd_add_test(cluster listed_values LONG LINKS sherd_cluster_tests)
