@@ -170,7 +170,7 @@ const struct bench_command bench_run = {
         "records, and 6.5 % for a million.\n"
         "Options override -p, and -p the files. threadcount=N is --clients N --depth 1;\n"
         "without it 64 are in flight, where YCSB has one.\n"
-        "A scan waits for its keys and then for their values, one scan at a time for each client.\n"
+        "A scan reads records in the order of their keys, if the namespace is ordered.\n"
         "Latency is of the median run; with --target it counts from when an operation was due.\n"
         "Faults: kill:N, start:N, start-empty:N, pause:N:5s, slow:N:50ms (stopped for 50 of every "
         "51 ms),\nat a share of the run, or --at warmup. The measuring does not wait for "

@@ -10,6 +10,7 @@
 #include <sys/prctl.h>
 
 #include "bench/bench.h"
+#include "bench/load/scan.h"
 
 enum { POLL_MS = 100 };
 
@@ -23,24 +24,27 @@ struct bench_slot {
     bool busy;
     struct bench_key key;
     unsigned char *value;
+    struct bench_scan scan;
+    bool has_scanned_wrong;
 };
 
 /* ---- What became of it ---- */
 
 static bool is_right(const struct bench_worker *w, const struct bench_key *key,
-                     const struct sherd_value *value)
+                     struct sherd_bytes value)
 {
     size_t size = w->work->workload->value_size;
 
-    if (value->size != size || !bench_value_is_of(key, value->data, size)) return false;
-    return !w->work->verify || bench_value_is_whole(value->data, size);
+    if (value.size != size || !bench_value_is_of(key, value.data, size)) return false;
+    return !w->work->verify || bench_value_is_whole(value.data, size);
 }
 
 static unsigned result_of(const struct bench_slot *s)
 {
     const struct sherd_op *op = &s->op;
-    bool wrong = op->kind == SHERD_OP_GET && op->outcome == SHERD_OK &&
-                 !is_right(s->worker, &s->key, &op->result);
+    bool wrong =
+        op->kind == SHERD_OP_GET && op->outcome == SHERD_OK &&
+        !is_right(s->worker, &s->key, (struct sherd_bytes){op->result.data, op->result.size});
 
     return wrong ? BENCH_WRONG : op->outcome;
 }
@@ -75,10 +79,9 @@ static void end(struct bench_slot *s, unsigned result)
 
 /* ---- One operation ---- */
 
-static void submit(struct bench_slot *s)
+static void note_submitted(struct bench_slot *s, int rc)
 {
     struct bench_worker *w = s->worker;
-    int rc = sherd_submit(w->client, &s->op);
 
     if (rc == 0) return;
     w->rc = rc;
@@ -112,7 +115,7 @@ static void submit_new(struct bench_slot *s, enum sherd_op_kind kind)
         .context = s,
     };
     s->part_ns = bench_now_ns();
-    submit(s);
+    note_submitted(s, sherd_submit(s->worker->client, &s->op));
 }
 
 static void on_read(struct bench_slot *s, unsigned result)
@@ -154,72 +157,53 @@ static void on_done(struct sherd_op *op)
     else
         on_written(s, result);
     /* Here and not after the poll: what begins now shares messages with the COMMITs of what has
-     * ended. A scan waits itself, so it cannot begin here. */
-    if (s->worker->work->workload->share[BENCH_SCAN] <= 0) begin_due(s->worker);
+     * ended. */
+    begin_due(s->worker);
 }
 
-/* ---- A scan: keys first, then all their values. It waits, while others move on. ---- */
+/* ---- A scan ---- */
 
-struct found {
-    struct bench_worker *worker;
-    size_t count, wanted;
-};
-
-static bool note_found(void *context, struct sherd_bytes key, uint64_t size)
+static void on_scanned_value(void *context, const struct bench_key *key, struct sherd_bytes value,
+                             bool is_degraded)
 {
-    struct found *found = context;
-    struct bench_key *to = &found->worker->scanned_keys[found->count];
+    struct bench_slot *s = context;
 
-    (void)size;
-    if (key.size > sizeof(to->text)) return true; /* none of ours */
-    memcpy(to->text, key.data, key.size);
-    to->size = key.size;
-    return ++found->count < found->wanted;
+    if (is_degraded) count_event(s->worker, BENCH_DEGRADED, 1);
+    s->has_scanned_wrong |= !is_right(s->worker, key, value);
 }
 
-static unsigned read_found(struct bench_worker *w, size_t found)
+static void on_scanned(void *context, enum sherd_outcome outcome)
 {
-    unsigned result = SHERD_OK;
-    int rc;
+    struct bench_slot *s = context;
 
-    for (size_t i = 0; i < found; i++)
-        w->scanned[i] = (struct sherd_op){
-            .kind = SHERD_OP_GET,
-            .key = {w->scanned_keys[i].text, w->scanned_keys[i].size},
-            .timeout_ms = w->work->timeout_ms,
-        };
-    rc = sherd_run_all(w->client, w->scanned, found);
-    if (rc < 0) w->rc = rc;
-    for (size_t i = 0; i < found; i++) {
-        struct sherd_op *op = &w->scanned[i];
-        if (op->degraded) count_event(w, BENCH_DEGRADED, 1);
-        if (op->outcome != SHERD_OK)
-            result = op->outcome;
-        else if (!is_right(w, &w->scanned_keys[i], &op->result))
-            result = BENCH_WRONG;
-        sherd_value_fini(&op->result);
-    }
-    return result;
+    end(s, s->has_scanned_wrong ? BENCH_WRONG : outcome);
+    begin_due(s->worker);
 }
 
-/* As in YCSB, the record that it starts from is its first. */
 static void scan(struct bench_slot *s)
 {
     struct bench_worker *w = s->worker;
-    struct found found = {w, 1,
-                          1 + bench_random_next(&w->chooser.random) % w->work->workload->scan_max};
-    struct sherd_bytes prefix = {s->key.text, BENCH_KEY_PREFIX};
-    enum sherd_outcome outcome = SHERD_OK;
-    int rc = 0;
+    size_t count = 1 + bench_random_next(&w->chooser.random) % w->work->workload->scan_max;
 
-    w->scanned_keys[0] = s->key;
-    if (found.wanted > 1)
-        rc = sherd_scan(w->client, prefix, (struct sherd_bytes){s->key.text, s->key.size},
-                        note_found, &found, &outcome);
-    if (rc < 0)
-        w->rc = rc;
-    else
-        end(s, outcome == SHERD_OK ? read_found(w, found.count) : outcome);
+    s->has_scanned_wrong = false;
+    note_submitted(s, bench_scan_begin(&s->scan, &s->key, count));
+}
+
+/* Returns 0 or -ENOMEM. */
+static int prepare_scans(struct bench_worker *w)
+{
+    size_t scan_max = w->work->workload->scan_max;
+
+    if (w->work->workload->share[BENCH_SCAN] <= 0) return 0;
+    w->scan_reads = calloc(w->work->depth * scan_max, sizeof(*w->scan_reads));
+    if (!w->scan_reads) return -ENOMEM;
+    for (unsigned i = 0; i < w->work->depth; i++)
+        w->slots[i].scan = (struct bench_scan){.client = w->client,
+                                               .reads = w->scan_reads + i * scan_max,
+                                               .take = on_scanned_value,
+                                               .done = on_scanned,
+                                               .context = &w->slots[i]};
+    return 0;
 }
 
 /* ---- One after the other ---- */
@@ -343,7 +327,6 @@ static int open_worker(struct bench_worker *w)
     struct sherd_options options = {
         .conf = work->conf, .ns = work->ns, .timeout_ms = work->timeout_ms};
     size_t room = work->workload->value_size > 0 ? work->workload->value_size : 1;
-    unsigned scan_max = work->workload->scan_max;
 
     prctl(PR_SET_TIMERSLACK, 1UL); /* what is due is begun in time */
     w->inserted_max = UINT64_MAX;
@@ -352,9 +335,7 @@ static int open_worker(struct bench_worker *w)
     w->slots = calloc(work->depth, sizeof(*w->slots));
     w->idle = calloc(work->depth, sizeof(struct bench_slot *));
     w->values = reallocarray(NULL, work->depth, room);
-    w->scanned = calloc(scan_max + 1, sizeof(*w->scanned));
-    w->scanned_keys = calloc(scan_max + 1, sizeof(*w->scanned_keys));
-    if (!w->slots || !w->idle || !w->values || !w->scanned || !w->scanned_keys) return -ENOMEM;
+    if (!w->slots || !w->idle || !w->values) return -ENOMEM;
     for (unsigned i = 0; i < work->depth; i++) {
         w->slots[i].worker = w;
         w->slots[i].value = w->values + i * room;
@@ -365,6 +346,7 @@ static int open_worker(struct bench_worker *w)
 
     int rc = sherd_open(&options, &w->client, w->error, sizeof(w->error));
 
+    if (rc == 0) rc = prepare_scans(w);
     if (rc < 0 || work->near_bytes == 0) return rc;
     return sherd_near_enable(w->client, &(struct sherd_near_options){.bytes = work->near_bytes});
 }
@@ -373,10 +355,11 @@ void bench_worker_open(struct bench_worker *w) { w->rc = open_worker(w); }
 
 void bench_worker_close(struct bench_worker *w)
 {
+    for (unsigned i = 0; w->scan_reads && i < w->work->depth; i++)
+        bench_scan_fini(&w->slots[i].scan);
     sherd_close(w->client);
     free(w->slots);
     free(w->idle);
     free(w->values);
-    free(w->scanned);
-    free(w->scanned_keys);
+    free(w->scan_reads);
 }

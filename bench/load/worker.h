@@ -16,9 +16,8 @@ struct bench_worker {
     struct sherd_client *client;
     struct bench_slot *slots, **idle;
     unsigned idle_count;
-    unsigned char *values;    /* of all slots */
-    struct sherd_op *scanned; /* by the scan that is under way */
-    struct bench_key *scanned_keys;
+    unsigned char *values;              /* of all slots */
+    struct bench_scan_read *scan_reads; /* likewise; NULL if the workload has no scans */
     uint64_t inserted_max; /* of the inserts, those before are there if they have ended */
     uint64_t left;         /* operations still to be begun */
     uint64_t due_ns;       /* the next one, where they have a rate */
