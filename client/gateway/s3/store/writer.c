@@ -8,6 +8,9 @@
 #include "client/gateway/s3/store/claim.h"
 #include "client/gateway/s3/store/pieces.h"
 
+/* Pieces that leave together share the syncs of each node, which cost more than their bytes do. */
+enum { BATCH_PIECES = S3_WRITER_PIECES / 2 };
+
 struct piece {
     struct s3_writer *writer;
     STAILQ_ENTRY(piece) link;
@@ -166,6 +169,7 @@ static void submit_due(struct s3_writer *w)
         now_ms + S3_CLAIM_MS >= w->deadline_ms + S3_CLAIM_RENEW_MS &&
         !(w->is_finishing && w->unstored == 0))
         write_claim(w, now_ms + S3_CLAIM_MS);
+    if (!w->is_finishing && w->unstored - w->in_flight < BATCH_PIECES) return;
     while (w->failure == SHERD_OK && !STAILQ_EMPTY(&w->queue) && w->in_flight < S3_WRITER_PIECES &&
            now_ms + S3_PIECE_TIMEOUT_MS < w->deadline_ms)
         submit_piece(w, STAILQ_FIRST(&w->queue));

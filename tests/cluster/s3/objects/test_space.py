@@ -36,7 +36,7 @@ class Space(S3Test):
         return connection
 
     def test_space(self):
-        kept, replaced, slow = os.urandom(2 * MIB), os.urandom(40 * MIB), os.urandom(2 * MIB)
+        kept, replaced, slow = os.urandom(2 * MIB), os.urandom(40 * MIB), os.urandom(3 * MIB)
         self.put("kept", kept)
         self.s3.copy_object(
             Bucket=self.bucket,
@@ -53,9 +53,10 @@ class Space(S3Test):
         self.put("replaced", b"small")
         slow_upload = self.begin_upload("slow", slow, SURVIVOR)
 
-        self.begin_upload("kept", os.urandom(8 * MIB))
-        self.begin_upload("new", os.urandom(8 * MIB))
-        wait_until(lambda: stored_mib() >= 2 + 40 + 3 + 2 + 16)
+        # The gateway sends three pieces at a time.
+        self.begin_upload("kept", os.urandom(9 * MIB))
+        self.begin_upload("new", os.urandom(9 * MIB))
+        wait_until(lambda: stored_mib() >= 2 + 40 + 3 + 3 + 18)
         os.kill(int(os.environ["GATEWAY_PID"]), signal.SIGKILL)
         self.s3 = client(SURVIVOR)
         self.addCleanup(self.s3.close)
@@ -68,13 +69,13 @@ class Space(S3Test):
             slow_upload.send(b"x")
             slow += b"x"
             time.sleep(1)
-        wait_until(lambda: stored_mib() < 2 + 40 + 2 + 1, 30)
+        wait_until(lambda: stored_mib() < 2 + 40 + 3 + 1, 30)
         self.assertTrue(received + reply.read() == replaced)
-        rest = bytes(2 * MIB + KIB - len(slow))
+        rest = bytes(3 * MIB + KIB - len(slow))
         slow_upload.send(rest)
         self.assertEqual(slow_upload.getresponse().status, 200)
 
         self.begin_upload("abandoned", os.urandom(4 * MIB), SURVIVOR).close()
-        wait_until(lambda: stored_mib() < 2 + 2 + 1, CLAIM_SECONDS + 60)
+        wait_until(lambda: stored_mib() < 2 + 3 + 1, CLAIM_SECONDS + 60)
         self.assertEqual(self.keys(), ["kept", "replaced", "slow"])
         self.assertTrue((self.get("kept"), self.get("slow")) == (kept, slow + rest))
