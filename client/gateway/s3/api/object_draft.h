@@ -12,11 +12,12 @@
 struct s3_draft {
     struct s3_head head;
     struct s3_commit commit;
-    struct s3_writer *writer; /* NULL if the object is inline */
+    struct s3_writer *writer; /* NULL if the object is inline, or has only one piece */
 
     /* For object_draft.c. */
     struct s3_request *request;
     s3_step_fn *published;
+    struct s3_key piece_key;
     struct gateway_buffer headers, bytes, manifest, encoded;
     char etag[S3_ETAG_SIZE], checksum[S3_CHECKSUM_TEXT_SIZE];
 };

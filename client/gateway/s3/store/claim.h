@@ -1,8 +1,9 @@
 /* claim.h - a record that says: after this deadline, free the pieces that the head does not name.
  *
  * A writer claims its blob before it stores a piece, and the transaction that publishes the blob
- * consumes the claim. The transaction that replaces or removes a head claims that head's group. So
- * every piece is always named by a head, an upload or a claim.
+ * consumes the claim. Only a piece that is stored together with its head needs none (commit.h). The
+ * transaction that replaces or removes a head claims that head's group. So every piece is always
+ * named by a head, an upload or a claim.
  *
  * The collector must keep this order: read the claim, read the head, set `is_taken` with a
  * compare-and-set, delete the pieces, and remove the claim if it is still the one that it took. */

@@ -38,7 +38,7 @@ static int read_head(struct s3_commit *c)
 
 static void repeat(struct s3_commit *c)
 {
-    if (gateway_now_ms() >= c->deadline_ms)
+    if (c->piece.size > 0 || gateway_now_ms() >= c->deadline_ms)
         refuse(c, S3_COMMIT_CONTENDED);
     else
         check(c, read_head(c));
@@ -46,7 +46,10 @@ static void repeat(struct s3_commit *c)
 
 /* ---- One key: no blob is published or freed ---- */
 
-static bool is_alone(const struct s3_commit *c) { return c->consumed.size == 0 && !c->tidied; }
+static bool is_alone(const struct s3_commit *c)
+{
+    return c->piece.size == 0 && c->consumed.size == 0 && !c->tidied;
+}
 
 static bool needs_head(const struct s3_commit *c) { return c->if_match || c->kept; }
 
@@ -117,11 +120,14 @@ static int transact(struct s3_commit *c, const struct s3_group *replaced)
                              .ns = c->place.ns,
                              .key = s3_key_view(&c->key),
                              .value = c->head};
+    struct sherd_op piece = {
+        .kind = SHERD_OP_SET, .ns = c->place.ns, .key = c->piece_key, .value = c->piece};
     int rc = sherd_txn_begin(c->place.client, 0, &c->txn);
 
     if (rc < 0) return rc;
     rc = sherd_txn_expect(c->txn, &c->op);
     if (rc == 0) rc = sherd_txn_write(c->txn, &write);
+    if (rc == 0 && c->piece.size > 0) rc = sherd_txn_write(c->txn, &piece);
     if (rc == 0 && c->consumed.size > 0)
         rc = s3_txn_consume(c->txn, c->place.ns, c->consumed, c->consumed_version);
     if (rc == 0 && c->tidied) rc = s3_txn_claim(c->txn, &c->place, *c->tidied, now_ms);

@@ -22,6 +22,11 @@ struct s3_commit {
     const char *if_match;    /* the header, or NULL */
     bool if_absent;          /* If-None-Match: * */
 
+    /* The only piece of the new head, which the same transaction stores, so that it needs no claim.
+     * Empty: none. Such a commit is refused as contended after one lost race, because each
+     * repetition would send the piece again. */
+    struct sherd_bytes piece, piece_key;
+
     /* A record that must have this version, and is deleted in the same transaction: the writer's
      * claim, or the upload. Empty: none. */
     struct sherd_bytes consumed;

@@ -3,6 +3,7 @@
 import base64
 import concurrent.futures
 import hashlib
+import json
 import os
 import subprocess
 import time
@@ -11,7 +12,7 @@ import zlib
 
 from s3test import KIB, MIB, S3Test, request, wait_until
 
-SIZES = (0, 1, 64 * KIB, 64 * KIB + 1, MIB, 9 * MIB + 3)
+SIZES = (0, 1, 64 * KIB, 64 * KIB + 1, MIB, 9 * MIB + 3, MIB + 1, 3 * MIB)
 SMALL_AND_LARGE = (100, 100 * KIB)
 
 
@@ -265,6 +266,22 @@ class Copies(ObjectTest):
 
 
 class Quota(ObjectTest):
+    def test_an_object_of_one_piece_leaves_nothing_when_it_is_refused(self):
+        name = "ns" + uuid.uuid4().hex[:8]
+        subprocess.check_output([os.environ["SHERD"], "ns", "create", name])
+        self.bucket = self.new_bucket(CreateBucketConfiguration={"LocationConstraint": name})
+        bodies = [os.urandom(MIB) for _ in range(8)]
+        replies = in_parallel(lambda i: self.raw("PUT", "k", {"If-None-Match": "*"}, bodies[i]), 8)
+        statuses = [reply.status for reply in replies]
+        self.assertEqual(sorted(statuses), [200] + [412] * 7)
+        self.assertTrue(self.get("k") == bodies[statuses.index(200)])
+
+        def stored_bytes():
+            report = subprocess.check_output([os.environ["SHERD"], "-n", name, "du", "--json"])
+            return json.loads(report)["total"]["stored_bytes"]
+
+        wait_until(lambda: MIB <= stored_bytes() < 2 * MIB)
+
     def test_a_full_namespace_refuses_writes_but_not_deletes(self):
         name = "ns" + uuid.uuid4().hex[:8]
         subprocess.check_output([os.environ["SHERD"], "ns", "create", name])
