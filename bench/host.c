@@ -20,7 +20,7 @@ static void find_processor(char name[NAME_SIZE])
     if (in) fclose(in);
 }
 
-/* Ratios beside Redis depend on it (docs/performance.md). A connection is asked, as a route may
+/* Ratios beside Redis depend on it (docs/tuning.md). A connection is asked, as a route may
  * name another one than the system's. */
 static void find_congestion_control(char name[NAME_SIZE])
 {

@@ -66,18 +66,20 @@ def draw(folder, rows):
     values = [list(row.values()) for row in rows]
     data = "".join(f'"{setup}, {size}\\nagainst {peer}" {writes} {reads}\n' for setup, peer, size, writes, reads in values)
     ratios = [1, *(number for each in values for number in each[3:])]
-    plots = []
+    plots, labels = [], ""
     for title, column, shift, colour in ("writes", 2, -0.18, "#0072b2"), ("reads", 3, 0.18, "#e69f00"):
         y = f"$0+{shift}"
-        plots += [
-            f"$bars using {column}:({y}):(1):{column}:({y}-0.16):({y}+0.16) with boxxyerror lc '{colour}' title '{title}'",
-            f"$bars using (${column} < 1 ? ${column}/1.13 : ${column}*1.13):({y}):(sprintf('%.2f', ${column})) with labels notitle",
-        ]
+        plots.append(f"$bars using {column}:({y}):(1):{column}:({y}-0.16):({y}+0.16) with boxxyerror lc '{colour}' title '{title}'")
+        for place, each in enumerate(values):
+            number = each[column + 1]
+            align = "right offset -0.5,0" if number < 1 else "left offset 0.5,0"
+            labels += f"set label '{number:.2f}' at {number},{place + shift} {align}\n"
     script = f"""$bars << EOD\n{data}EOD
+        {labels}
         set terminal svg size 800,{100 + 50 * len(rows)} dynamic background 'white' font 'sans-serif,13'
         set xlabel "sherd's rate divided by the other's"
         set logscale x 2; set format x '%g'; set grid xtics; set style fill solid noborder
-        set xrange [{min(ratios) / 1.4}:{max(ratios) * 1.4}]; set yrange [{len(rows) - 0.5}:-0.5]
+        set xrange [{min(ratios) / 1.5}:{max(ratios) * 1.5}]; set yrange [{len(rows) - 0.5}:-0.5]
         set ytics scale 0; set key above
         set arrow from 1, graph 0 to 1, graph 1 nohead front
         plot $bars using (NaN):0:ytic(1) notitle, {", ".join(plots)}
