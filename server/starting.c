@@ -53,11 +53,12 @@ static void tell(const struct sherd_starting *s, void *socket)
 {
     struct sherd_envelope e = {.type = SHERD_REQUESTS, .count = 1};
     struct sherd_request r = {.id = s->id, .kind = SHERD_STARTING, .shard_frame = -1};
-    uint8_t bytes[SHERD_ENVELOPE_BYTES + sizeof(r)];
+    uint8_t bytes[SHERD_ENVELOPE_BYTES + SHERD_WIRE_REQUEST_FIELDS_MAX];
     struct sherd_writer_buffer out = {bytes, 0, sizeof(bytes)};
 
     r.since = sherd_newcomer_hash(s->conf->nodes[s->conf->self].endpoint);
-    if (sherd_wire_put_envelope(&out, &e) == 0 && sherd_wire_put_request(&out, &r) == 0)
+    if (sherd_wire_put_envelope(&out, &e) == 0 &&
+        sherd_wire_put_request(&out, &(struct sherd_wire_history){0}, &r) == 0)
         zmq_send(socket, out.data, out.size, ZMQ_DONTWAIT);
 }
 

@@ -173,6 +173,7 @@ void sherd_batch_clear(struct sherd_batch *b)
         zmq_msg_close(&b->frames[i]);
     b->frame_count = 0;
     b->frame_bytes = 0;
+    b->history = (struct sherd_wire_history){0};
     b->count = 0;
     b->reads = 0;
     b->lists_shards = false;
@@ -261,7 +262,7 @@ int sherd_batch_add(struct sherd_batch *b, const struct sherd_request *r, zmq_ms
 
     if (rc == 0 && framed) rc = add_frame(b, r->shard, frame);
     if (rc < 0) return rc;
-    rc = sherd_wire_put_request(&b->buffer, r);
+    rc = sherd_wire_put_request(&b->buffer, &b->history, r);
     SHERD_ASSERT(rc == 0);
     b->count++;
     if (r->flags & SHERD_WITH_SHARD) b->reads++;

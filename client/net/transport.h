@@ -57,6 +57,7 @@ struct sherd_route {
 /* Requests for one node, to leave as one message. Zero it before first use. */
 struct sherd_batch {
     struct sherd_writer_buffer buffer; /* begins with room for the envelope */
+    struct sherd_wire_history history;
     uint32_t count;
     uint32_t reads;    /* requests that ask for shards */
     bool lists_shards; /* one page is enough for an answer: nodes drop those beyond 8 MiB */

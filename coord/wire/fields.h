@@ -78,6 +78,13 @@ static inline uint8_t *put_meta(uint8_t *at, const struct sherd_meta *m)
     return sherd_meta_put_extension(at, m);
 }
 
+static inline bool is_valid_meta(const struct sherd_meta *m)
+{
+    if ((m->flags & ~META_FLAGS_ALL) != 0) return false;
+    if ((m->flags & SHERD_META_LARGE) == 0) return m->size <= SHERD_VALUE_BYTES_MAX;
+    return m->size <= SHERD_LARGE_BYTES_MAX && m->checksum != 0; /* its stamp */
+}
+
 static inline struct sherd_meta take_meta(struct sherd_bytes_reader *in)
 {
     struct sherd_meta m = {0};
@@ -88,11 +95,7 @@ static inline struct sherd_meta take_meta(struct sherd_bytes_reader *in)
     m.flags = sherd_bytes_take_u8(in);
     sherd_meta_take_extension(in, (m.size & META_SIZE_EXTENDED) != 0, &m);
     m.size &= ~META_SIZE_EXTENDED;
-    bool is_large = (m.flags & SHERD_META_LARGE) != 0;
-    sherd_bytes_require(
-        in, (m.flags & ~META_FLAGS_ALL) == 0 &&
-                m.size <= (uint32_t)(is_large ? SHERD_LARGE_BYTES_MAX : SHERD_VALUE_BYTES_MAX));
-    sherd_bytes_require(in, !is_large || m.checksum != 0); /* its stamp */
+    sherd_bytes_require(in, is_valid_meta(&m));
     return m;
 }
 
@@ -129,108 +132,88 @@ static inline struct sherd_bytes take_body(struct sherd_bytes_reader *in, size_t
     return sherd_bytes_take(in, size);
 }
 
-/* Shards. Those above `inline_max` are frames of their own, and only their size is written. */
+/* The form of an entry */
 
-static inline size_t shard_bytes(struct sherd_bytes shard, size_t inline_max)
+static inline uint8_t form_of(const struct sherd_entry *e)
 {
-    if (shard.data == NULL) return 0;
-    return sizeof(uint32_t) + (shard.size > inline_max ? 0 : shard.size);
+    return (uint8_t)((sherd_ballot_equal(e->ballot, e->version) ? 0 : FORM_VERSION) |
+                     (e->shard.data == NULL ? 0 : FORM_SHARD) |
+                     (e->committed ? FORM_COMMITTED : 0) | (e->has_shard ? FORM_HAS_SHARD : 0) |
+                     (e->shed ? FORM_SHED : 0));
 }
 
-static inline uint8_t *put_shard(uint8_t *at, struct sherd_bytes shard, size_t inline_max)
+/* Begins *out anew, with what the form says. */
+static inline void apply_form(struct sherd_bytes_reader *in, uint8_t form, struct sherd_entry *out)
 {
-    if (shard.data == NULL) return at;
-
-    SHERD_ASSERT(shard.size <= SHERD_CODED_BYTES_MAX);
-    at = sherd_bytes_put_u32(at, (uint32_t)shard.size);
-    if (shard.size > inline_max) return at;
-    sherd_copy_uncached(at, shard.data, shard.size);
-    return at + shard.size;
+    *out = (struct sherd_entry){.committed = (form & FORM_COMMITTED) != 0,
+                                .has_shard = (form & FORM_HAS_SHARD) != 0,
+                                .shed = (form & FORM_SHED) != 0};
+    sherd_bytes_require(in, form <= FORM_ALL && !(out->shed && out->has_shard));
 }
 
-/* `from` has the frames, if there can be any. */
-static inline struct sherd_bytes take_shard(struct sherd_bytes_reader *in,
-                                            struct sherd_wire_reader *from, size_t inline_max)
-{
-    uint32_t size = sherd_bytes_take_u32(in);
+/* Entries within a body, such as the items of a page. Each stands alone, with its shard inline. */
 
-    sherd_bytes_require(in, size <= SHERD_CODED_BYTES_MAX);
-    if (size <= inline_max) return sherd_bytes_take(in, size);
-
-    bool here = from->next_frame < from->frame_count && from->frames[from->next_frame].size == size;
-    sherd_bytes_require(in, here);
-    return here ? from->frames[from->next_frame++] : (struct sherd_bytes){NULL, 0};
-}
-
-/* Entries of STATE, PROMISED and the items of a page */
-
-static inline size_t entry_bytes(const struct sherd_entry *e, size_t inline_max)
+static inline size_t entry_bytes(const struct sherd_entry *e)
 {
     return ENTRY_FIXED_BYTES + sherd_meta_extension_size(&e->meta) +
-           version_bytes(e->version, e->ballot) + shard_bytes(e->shard, inline_max);
+           version_bytes(e->version, e->ballot) +
+           (e->shard.data == NULL ? 0 : sizeof(uint32_t) + e->shard.size);
 }
 
-static inline size_t entries_bytes(const struct sherd_entry *entries, uint8_t count,
-                                   size_t inline_max)
+static inline size_t entries_bytes(const struct sherd_entry *entries, uint8_t count)
 {
     size_t size = 1;
 
     for (uint8_t i = 0; i < count; i++)
-        size += entry_bytes(&entries[i], inline_max);
+        size += entry_bytes(&entries[i]);
     return size;
 }
 
-static inline uint8_t *put_entry(uint8_t *at, const struct sherd_entry *e, size_t inline_max)
+static inline uint8_t *put_entry(uint8_t *at, const struct sherd_entry *e)
 {
-    bool same = sherd_ballot_equal(e->ballot, e->version);
-    int form = (same ? 0 : FORM_VERSION) | (e->shard.data == NULL ? 0 : FORM_SHARD) |
-               (e->committed ? FORM_COMMITTED : 0) | (e->has_shard ? FORM_HAS_SHARD : 0) |
-               (e->shed ? FORM_SHED : 0);
+    uint8_t form = form_of(e);
 
-    at = sherd_bytes_put_u8(at, (uint8_t)form);
+    at = sherd_bytes_put_u8(at, form);
     at = put_ballot(at, e->ballot);
-    if (!same) at = put_ballot(at, e->version);
+    if (form & FORM_VERSION) at = put_ballot(at, e->version);
     at = put_meta(at, &e->meta);
     at = sherd_bytes_put_u32(at, e->crc);
-    return put_shard(at, e->shard, inline_max);
+    if (e->shard.data == NULL) return at;
+
+    SHERD_ASSERT(e->shard.size <= SHERD_CODED_BYTES_MAX);
+    at = sherd_bytes_put_u32(at, (uint32_t)e->shard.size);
+    sherd_copy_uncached(at, e->shard.data, e->shard.size);
+    return at + e->shard.size;
 }
 
-static inline uint8_t *put_entries(uint8_t *at, const struct sherd_entry *entries, uint8_t count,
-                                   size_t inline_max)
+static inline uint8_t *put_entries(uint8_t *at, const struct sherd_entry *entries, uint8_t count)
 {
     SHERD_ASSERT(count <= SHERD_ENTRIES_MAX);
     at = sherd_bytes_put_u8(at, count);
     for (uint8_t i = 0; i < count; i++)
-        at = put_entry(at, &entries[i], inline_max);
+        at = put_entry(at, &entries[i]);
     return at;
 }
 
-static inline void take_entry(struct sherd_bytes_reader *in, struct sherd_wire_reader *from,
-                              size_t inline_max, struct sherd_entry *out)
+static inline void take_entry(struct sherd_bytes_reader *in, struct sherd_entry *out)
 {
     uint8_t form = sherd_bytes_take_u8(in);
 
-    *out = (struct sherd_entry){0};
-    sherd_bytes_require(in, form <= FORM_ALL && (form & (FORM_SHED | FORM_HAS_SHARD)) !=
-                                                    (FORM_SHED | FORM_HAS_SHARD));
-    out->committed = (form & FORM_COMMITTED) != 0;
-    out->has_shard = (form & FORM_HAS_SHARD) != 0;
-    out->shed = (form & FORM_SHED) != 0;
+    apply_form(in, form, out);
     out->ballot = take_ballot(in);
     out->version = take_version(in, form, out->ballot);
     out->meta = take_meta(in);
     out->crc = sherd_bytes_take_u32(in);
-    if (form & FORM_SHARD) out->shard = take_shard(in, from, inline_max);
+    if (form & FORM_SHARD) out->shard = take_body(in, SHERD_CODED_BYTES_MAX);
 }
 
-static inline uint8_t take_entries(struct sherd_bytes_reader *in, struct sherd_wire_reader *from,
-                                   size_t inline_max, struct sherd_entry *entries)
+static inline uint8_t take_entries(struct sherd_bytes_reader *in, struct sherd_entry *entries)
 {
     uint8_t count = sherd_bytes_take_u8(in);
 
     sherd_bytes_require(in, count <= SHERD_ENTRIES_MAX);
     for (uint8_t i = 0; i < count && !in->broken; i++)
-        take_entry(in, from, inline_max, &entries[i]);
+        take_entry(in, &entries[i]);
     return count;
 }
 

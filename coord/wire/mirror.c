@@ -59,7 +59,7 @@ uint64_t sherd_mirror_record_digest(struct sherd_bytes key, const struct sherd_r
         e.shard = (struct sherd_bytes){NULL, 0};
         e.shed = false; /* no store keeps it */
         if (!e.has_shard) e.crc = 0;
-        digest = XXH3_64bits_withSeed(bytes, (size_t)(put_entry(bytes, &e, 0) - bytes), digest);
+        digest = XXH3_64bits_withSeed(bytes, (size_t)(put_entry(bytes, &e) - bytes), digest);
     }
     return digest;
 }
@@ -138,7 +138,7 @@ void sherd_mirror_put_item(struct sherd_writer_buffer *out, const struct sherd_m
     if (item->kind != SHERD_MIRROR_GONE) {
         at = put_record_head(at, &item->record);
         at = put_key(at, item->key);
-        at = put_entries(at, item->record.entries, item->record.count, SIZE_MAX);
+        at = put_entries(at, item->record.entries, item->record.count);
     }
     out->size = (size_t)(at - out->data);
 }
@@ -153,7 +153,7 @@ static void take_record(struct sherd_bytes_reader *in, struct sherd_mirror_item 
     unsigned shown = sherd_bytes_take_u16(in);
 
     out->key = take_key(in, false);
-    record->count = take_entries(in, NULL, SIZE_MAX, record->entries);
+    record->count = take_entries(in, record->entries);
     if (in->broken) return;
     sherd_bytes_require(in, shown >> record->count == 0);
     for (uint8_t i = 0; i < record->count; i++) {

@@ -5,7 +5,7 @@
 size_t sherd_wire_item_bytes(struct sherd_bytes key, const struct sherd_entry *entries,
                              uint8_t count)
 {
-    return sizeof(uint16_t) + key.size + entries_bytes(entries, count, SIZE_MAX);
+    return sizeof(uint16_t) + key.size + entries_bytes(entries, count);
 }
 
 int sherd_wire_put_item(struct sherd_writer_buffer *out, struct sherd_bytes key,
@@ -16,7 +16,7 @@ int sherd_wire_put_item(struct sherd_writer_buffer *out, struct sherd_bytes key,
     if (room(out) < size) return -ENOBUFS;
 
     uint8_t *at = put_key(out->data + out->size, key);
-    at = put_entries(at, entries, count, SIZE_MAX);
+    at = put_entries(at, entries, count);
     out->size += size;
     SHERD_ASSERT(at == out->data + out->size);
     return 0;
@@ -30,7 +30,7 @@ int sherd_wire_next_item(struct sherd_bytes body, size_t *at, struct sherd_bytes
     struct sherd_bytes_reader b = sherd_bytes_read(body);
     b.at += *at;
     struct sherd_bytes k = take_key(&b, false);
-    uint8_t n = take_entries(&b, NULL, SIZE_MAX, entries);
+    uint8_t n = take_entries(&b, entries);
     if (b.broken) return -EBADMSG;
 
     *key = k;

@@ -2,16 +2,16 @@
 
 #include <errno.h>
 
+#include "coord/wire/deltas.h"
 #include "coord/wire/fields.h"
 
-/* What the kinds carry after their head; on the wire in this order. KNOWN marks a kind that exists.
- * The three functions for requests (bytes, put, next) and those for answers walk the same list. */
+/* What the kinds carry. KNOWN marks a kind that exists. */
 enum request_field {
     KNOWN = 1,
     EPOCH = 2,
     BALLOT = 4,
     ACKED = 8,
-    VALUE = 16, /* version, expect, meta, crc, home; the shard comes after the key */
+    VALUE = 16, /* ballot, version, meta, crc, shard, expect, home */
     LIST = 32,  /* partition, what, limit, records */
     SINCE = 64,
     KEY = 128,
@@ -20,7 +20,7 @@ enum request_field {
 };
 
 static const uint16_t request_fields[] = {
-    [SHERD_PREPARE] = KNOWN | EPOCH | BALLOT | VALUE | KEY,
+    [SHERD_PREPARE] = KNOWN | EPOCH | VALUE | KEY,
     [SHERD_PROMISE] = KNOWN | EPOCH | BALLOT | KEY,
     [SHERD_READ] = KNOWN | EPOCH | KEY,
     [SHERD_COMMIT] = KNOWN | EPOCH | BALLOT | ACKED | KEY,
@@ -29,7 +29,7 @@ static const uint16_t request_fields[] = {
     [SHERD_LEASE] = KNOWN | KEY | BODY,
     [SHERD_UPLOADED] = KNOWN | EPOCH | BALLOT | KEY | BODY,
     [SHERD_FORGET] = KNOWN | EPOCH | PARTITION | SINCE | BODY,
-    [SHERD_INSERT] = KNOWN | EPOCH | BALLOT | VALUE | SINCE | KEY,
+    [SHERD_INSERT] = KNOWN | EPOCH | VALUE | SINCE | KEY,
     [SHERD_SHED] = KNOWN | EPOCH | BALLOT | KEY,
     [SHERD_DISCARD] = KNOWN | EPOCH | BALLOT | KEY,
     [SHERD_SETTLE] = KNOWN | EPOCH | KEY,
@@ -86,13 +86,25 @@ static const uint8_t answer_fields[] = {
     [SHERD_RESULT] = KNOWN | ANSWER_BODY,
 };
 
+/* The numbers of a record's first group (deltas.h). Clients count in three parts of an id. */
+enum { ID_LOW, ID_MIDDLE, ID_HIGH, HEAD_EPOCH };
+enum { REQUEST_FLAGS = HEAD_EPOCH + 1, REQUEST_ACKED, REQUEST_KEY_SIZE };
+enum { ANSWER_REASON = HEAD_EPOCH + 1, ANSWER_CONFIRMED, ANSWER_COLLECTED, ANSWER_ENTRY_COUNT };
+
+/* The numbers of an entry's group. A ballot without an entry has only the first three. */
 enum {
-    REQUEST_HEAD_BYTES = 12,
-    ANSWER_HEAD_BYTES = 16,
-    LIST_BYTES = 9,
-    HOME_BYTES = 6,
-    FENCE_BYTES = 8,
-    FLAG_FENCE = 128, /* of an answer, on the wire alone: a fence that is not zero follows */
+    BALLOT_EPOCH,
+    BALLOT_CLOCK,
+    BALLOT_CLIENT,
+    ENTRY_SHAPE, /* the form, then the flags of the value, then the size of its attributes */
+    ENTRY_SIZE,
+    ENTRY_EXPIRES,
+    ENTRY_UPLOADER,
+    ENTRY_SHARD_SIZE,
+};
+
+enum {
+    SHAPE_MAX = SHERD_ATTRIBUTES_BYTES_MAX << 16 | UINT16_MAX,
     /* All eight are taken: the next one shares a bit with a flag of another kind. */
     REQUEST_FLAGS_ALL = SHERD_WITH_SHARD | SHERD_WITH_EXPECT | SHERD_FROM_RESERVE |
                         SHERD_COMMITTED | SHERD_ONE_SHOT | SHERD_OUTVOTED | SHERD_UNNOTICED |
@@ -161,12 +173,13 @@ int sherd_wire_open(struct sherd_wire_reader *in, const struct sherd_bytes *fram
         (e.type != SHERD_REQUESTS && e.type != SHERD_ANSWERS))
         return -EBADMSG;
 
-    *in = (struct sherd_wire_reader){.frames = frames,
-                                     .frame_count = frame_count,
-                                     .next_frame = 1,
-                                     .at = SHERD_ENVELOPE_BYTES,
-                                     .left = e.count,
-                                     .type = e.type};
+    memset(in, 0, offsetof(struct sherd_wire_reader, keys));
+    in->frames = frames;
+    in->frame_count = frame_count;
+    in->next_frame = 1;
+    in->at = SHERD_ENVELOPE_BYTES;
+    in->left = e.count;
+    in->type = e.type;
     *out = e;
     return 0;
 }
@@ -182,61 +195,213 @@ static int next_record(const struct sherd_wire_reader *in, uint8_t type,
     return b->at == b->end && in->next_frame == in->frame_count ? -ENODATA : -EBADMSG;
 }
 
-/* Only a record that was right moves the reader: *in is where the next one starts. */
-static int end_record(struct sherd_wire_reader *in, const struct sherd_wire_reader *moved,
-                      const struct sherd_bytes_reader *b)
+/* A broken record has spoilt the history, so the reader then refuses everything. */
+static int end_record(struct sherd_wire_reader *in, const struct sherd_bytes_reader *b)
 {
-    if (b->broken) return -EBADMSG;
-
+    if (b->broken) {
+        in->type = 0;
+        return -EBADMSG;
+    }
     in->at = (size_t)(b->at - (const uint8_t *)in->frames[0].data);
-    in->next_frame = moved->next_frame;
     in->left--;
     return 0;
 }
 
+/* Ids, ballots and entries, each against the one before */
+
+static inline void put_id(struct delta_writer *w, uint64_t id)
+{
+    put_delta(w, ID_LOW, id & UINT16_MAX);
+    put_delta(w, ID_MIDDLE, id >> 16 & UINT16_MAX);
+    put_delta(w, ID_HIGH, id >> 32);
+}
+
+static inline uint64_t take_id(struct delta_reader *d)
+{
+    uint64_t id = take_delta(d, ID_LOW, UINT16_MAX);
+
+    id |= take_delta(d, ID_MIDDLE, UINT16_MAX) << 16;
+    return id | take_delta(d, ID_HIGH, UINT32_MAX) << 32;
+}
+
+static inline void put_ballot_deltas(struct delta_writer *w, struct sherd_ballot ballot)
+{
+    put_delta(w, BALLOT_EPOCH, ballot.epoch);
+    put_delta(w, BALLOT_CLOCK, ballot.clock);
+    put_delta(w, BALLOT_CLIENT, ballot.client);
+}
+
+static inline struct sherd_ballot take_ballot_deltas(struct delta_reader *d)
+{
+    struct sherd_ballot ballot = {.epoch = (uint32_t)take_delta(d, BALLOT_EPOCH, UINT32_MAX)};
+
+    ballot.clock = take_delta(d, BALLOT_CLOCK, UINT64_MAX);
+    ballot.client = take_delta(d, BALLOT_CLIENT, UINT64_MAX);
+    return ballot;
+}
+
+static uint8_t *put_next_ballot(uint8_t *at, struct sherd_wire_history *history,
+                                struct sherd_ballot ballot)
+{
+    struct delta_writer w = begin_put_deltas(at, history->entry);
+
+    put_ballot_deltas(&w, ballot);
+    return end_put_deltas(&w);
+}
+
+static struct sherd_ballot take_next_ballot(struct sherd_bytes_reader *b,
+                                            struct sherd_wire_history *history)
+{
+    struct delta_reader d = begin_take_deltas(b, history->entry);
+    struct sherd_ballot ballot = take_ballot_deltas(&d);
+
+    end_take_deltas(&d);
+    return ballot;
+}
+
+/* A shard above `inline_max` is a frame of its own, and only its size is written. */
+static uint8_t *put_next_entry(uint8_t *at, struct sherd_wire_history *history,
+                               const struct sherd_entry *e, size_t inline_max)
+{
+    struct delta_writer w = begin_put_deltas(at, history->entry);
+    const struct sherd_meta *m = &e->meta;
+    uint8_t form = form_of(e);
+
+    SHERD_ASSERT(e->shard.data == NULL || e->shard.size <= SHERD_CODED_BYTES_MAX);
+    put_ballot_deltas(&w, e->ballot);
+    put_delta(&w, ENTRY_SHAPE, form | (uint64_t)m->flags << 8 | (uint64_t)m->attributes_size << 16);
+    put_delta(&w, ENTRY_SIZE, m->size);
+    put_delta(&w, ENTRY_EXPIRES, m->expires_ms);
+    if (m->flags & SHERD_META_LARGE) put_delta(&w, ENTRY_UPLOADER, m->uploader);
+    if (form & FORM_SHARD) put_delta(&w, ENTRY_SHARD_SIZE, e->shard.size);
+    at = end_put_deltas(&w);
+    if (form & FORM_VERSION) at = put_ballot(at, e->version);
+    at = sherd_bytes_put_u64(at, m->checksum);
+    at = sherd_bytes_put_u32(at, e->crc);
+    if (e->shard.data == NULL || e->shard.size > inline_max) return at;
+    sherd_copy_uncached(at, e->shard.data, e->shard.size);
+    return at + e->shard.size;
+}
+
+static struct sherd_bytes take_frame(struct sherd_bytes_reader *b, struct sherd_wire_reader *in,
+                                     size_t size)
+{
+    bool is_here = in->next_frame < in->frame_count && in->frames[in->next_frame].size == size;
+
+    sherd_bytes_require(b, is_here);
+    return is_here ? in->frames[in->next_frame++] : (struct sherd_bytes){NULL, 0};
+}
+
+static void take_next_entry(struct sherd_bytes_reader *b, struct sherd_wire_reader *in,
+                            size_t inline_max, struct sherd_entry *out)
+{
+    struct delta_reader d = begin_take_deltas(b, in->history.entry);
+    struct sherd_ballot ballot = take_ballot_deltas(&d);
+    uint64_t shape = take_delta(&d, ENTRY_SHAPE, SHAPE_MAX);
+    struct sherd_meta *m = &out->meta;
+    uint8_t form = (uint8_t)shape;
+    size_t size = 0;
+
+    apply_form(b, form, out);
+    out->ballot = ballot;
+    m->flags = (uint8_t)(shape >> 8);
+    m->attributes_size = (uint16_t)(shape >> 16);
+    m->size = (uint32_t)take_delta(&d, ENTRY_SIZE, UINT32_MAX);
+    m->expires_ms = take_delta(&d, ENTRY_EXPIRES, UINT64_MAX);
+    if (m->flags & SHERD_META_LARGE) m->uploader = take_delta(&d, ENTRY_UPLOADER, UINT64_MAX);
+    if (form & FORM_SHARD) size = (size_t)take_delta(&d, ENTRY_SHARD_SIZE, SHERD_CODED_BYTES_MAX);
+    end_take_deltas(&d);
+    out->version = take_version(b, form, ballot);
+    m->checksum = sherd_bytes_take_u64(b);
+    out->crc = sherd_bytes_take_u32(b);
+    sherd_bytes_require(b, is_valid_meta(m));
+    if (form & FORM_SHARD)
+        out->shard = size > inline_max ? take_frame(b, in, size) : sherd_bytes_take(b, size);
+}
+
+/* Keys. A short one leaves out all the bytes with which the last short key began too. */
+
+static size_t shared_bytes(const struct sherd_wire_history *history, struct sherd_bytes key)
+{
+    const uint8_t *bytes = key.data;
+    size_t most = key.size < history->key_size ? key.size : history->key_size, at = 0;
+
+    while (most - at >= sizeof(uint64_t) &&
+           memcmp(bytes + at, history->key + at, sizeof(uint64_t)) == 0)
+        at += sizeof(uint64_t);
+    while (at < most && bytes[at] == history->key[at])
+        at++;
+    return at;
+}
+
+static bool is_short_key(size_t size) { return size != 0 && size <= SHERD_WIRE_SHORT_KEY_MAX; }
+
+static uint8_t *put_next_key(uint8_t *at, struct sherd_wire_history *history,
+                             struct sherd_bytes key)
+{
+    SHERD_ASSERT(key.size <= SHERD_KEY_BYTES_MAX);
+    if (!is_short_key(key.size)) return sherd_bytes_put(at, key);
+
+    size_t shared = shared_bytes(history, key);
+    struct sherd_bytes rest = {(const uint8_t *)key.data + shared, key.size - shared};
+
+    sherd_bytes_put(history->key, key);
+    history->key_size = key.size;
+    return sherd_bytes_put(sherd_bytes_put_u8(at, (uint8_t)shared), rest);
+}
+
+static struct sherd_bytes take_next_key(struct sherd_bytes_reader *b, struct sherd_wire_reader *in,
+                                        size_t size)
+{
+    if (!is_short_key(size)) return sherd_bytes_take(b, size);
+
+    struct sherd_wire_history *history = &in->history;
+    size_t most = size < history->key_size ? size : history->key_size;
+    size_t shared = sherd_bytes_take_u8(b);
+
+    sherd_bytes_require(b, shared <= most);
+    struct sherd_bytes rest = sherd_bytes_take(b, size - shared);
+    if (b->broken) return rest;
+
+    /* One encoding: no byte that could have been shared is sent. */
+    sherd_bytes_require(b, shared == most || *(const uint8_t *)rest.data != history->key[shared]);
+    uint8_t *key = in->keys[in->key_count++ % SHERD_WIRE_KEYS_KEPT];
+    memcpy(key, history->key, sizeof(history->key)); /* a constant size is faster */
+    sherd_bytes_put(key + shared, rest);
+    sherd_bytes_put(history->key + shared, rest);
+    history->key_size = size;
+    return shared == 0 ? rest : (struct sherd_bytes){key, size};
+}
+
 /* Requests */
 
-static uint8_t request_form(const struct sherd_request *r)
+static uint8_t *put_request_head(uint8_t *at, struct sherd_wire_history *history,
+                                 const struct sherd_request *r, uint16_t has)
 {
-    int form = (sherd_ballot_equal(r->ballot, r->version) ? 0 : FORM_VERSION) |
-               (r->shard.data == NULL ? 0 : FORM_SHARD);
+    at = sherd_bytes_put_u8(at, r->kind);
+    at = sherd_bytes_put_u8(at, r->slot);
 
-    return (uint8_t)form;
+    struct delta_writer w = begin_put_deltas(at, history->head);
+    put_id(&w, r->id);
+    if (has & EPOCH) put_delta(&w, HEAD_EPOCH, r->epoch);
+    put_delta(&w, REQUEST_FLAGS, r->flags);
+    if (has & ACKED) put_delta(&w, REQUEST_ACKED, r->acked);
+    if (has & KEY) put_delta(&w, REQUEST_KEY_SIZE, r->key.size);
+    at = end_put_deltas(&w);
+    return has & KEY ? put_next_key(at, history, r->key) : at;
 }
 
-static size_t value_bytes(const struct sherd_request *r)
+static uint8_t *put_value(uint8_t *at, struct sherd_wire_history *history,
+                          const struct sherd_request *r)
 {
-    size_t expect = r->flags & SHERD_WITH_EXPECT ? BALLOT_BYTES : 0;
-    size_t home = sherd_request_has_home(r) ? HOME_BYTES : 0;
+    const struct sherd_entry e = {.ballot = r->ballot,
+                                  .version = r->version,
+                                  .meta = r->meta,
+                                  .crc = r->crc,
+                                  .shard = r->shard};
 
-    return META_BYTES + sherd_meta_extension_size(&r->meta) + sizeof(r->crc) +
-           version_bytes(r->version, r->ballot) + expect + home +
-           shard_bytes(r->shard, SHERD_SHARD_INLINE_MAX);
-}
-
-size_t sherd_wire_request_bytes(const struct sherd_request *r)
-{
-    uint16_t has = request_fields_of(r->kind);
-    size_t size = REQUEST_HEAD_BYTES;
-
-    if (has & EPOCH) size += sizeof(r->epoch);
-    if (has & BALLOT) size += BALLOT_BYTES;
-    if (has & ACKED) size += sizeof(r->acked);
-    if (has & VALUE) size += value_bytes(r);
-    if (has & LIST) size += LIST_BYTES;
-    if (has & PARTITION) size += sizeof(r->partition);
-    if (has & SINCE) size += sizeof(r->since);
-    if (has & KEY) size += sizeof(uint16_t) + r->key.size;
-    if (has & BODY) size += sizeof(uint32_t) + r->body.size;
-    return size;
-}
-
-static uint8_t *put_value(uint8_t *at, const struct sherd_request *r)
-{
-    if (!sherd_ballot_equal(r->ballot, r->version)) at = put_ballot(at, r->version);
+    at = put_next_entry(at, history, &e, SHERD_SHARD_INLINE_MAX);
     if (r->flags & SHERD_WITH_EXPECT) at = put_ballot(at, r->expect);
-    at = put_meta(at, &r->meta);
-    at = sherd_bytes_put_u32(at, r->crc);
     if (!sherd_request_has_home(r)) return at;
     at = sherd_bytes_put_u16(at, r->home.partition);
     return sherd_bytes_put_u32(at, r->home.map_version);
@@ -250,42 +415,65 @@ static uint8_t *put_list(uint8_t *at, const struct sherd_request *r)
     return sherd_bytes_put_u16(at, r->records);
 }
 
-int sherd_wire_put_request(struct sherd_writer_buffer *out, const struct sherd_request *r)
+int sherd_wire_put_request(struct sherd_writer_buffer *out, struct sherd_wire_history *history,
+                           const struct sherd_request *r)
 {
     uint16_t has = request_fields_of(r->kind);
 
     SHERD_ASSERT(has != 0 && r->slot < SHERD_SLOTS_MAX);
-    /* The exact size takes as long as the writing: it is for the end of a buffer alone. */
-    if (room(out) < sherd_wire_request_bytes_max(r) && room(out) < sherd_wire_request_bytes(r))
-        return -ENOBUFS;
+    if (room(out) < sherd_wire_request_bytes_max(r)) return -ENOBUFS;
 
-    uint8_t *at = out->data + out->size;
-    at = sherd_bytes_put_u64(at, r->id);
-    at = sherd_bytes_put_u8(at, r->kind);
-    at = sherd_bytes_put_u8(at, r->flags);
-    at = sherd_bytes_put_u8(at, r->slot);
-    at = sherd_bytes_put_u8(at, has & VALUE ? request_form(r) : 0);
-    if (has & EPOCH) at = sherd_bytes_put_u32(at, r->epoch);
-    if (has & BALLOT) at = put_ballot(at, r->ballot);
-    if (has & ACKED) at = sherd_bytes_put_u32(at, r->acked);
-    if (has & VALUE) at = put_value(at, r);
+    uint8_t *at = put_request_head(out->data + out->size, history, r, has);
+    if (has & BALLOT) at = put_next_ballot(at, history, r->ballot);
+    if (has & VALUE) at = put_value(at, history, r);
     if (has & LIST) at = put_list(at, r);
     if (has & PARTITION) at = sherd_bytes_put_u16(at, r->partition);
     if (has & SINCE) at = sherd_bytes_put_u64(at, r->since);
-    if (has & KEY) at = put_key(at, r->key);
-    if (has & VALUE) at = put_shard(at, r->shard, SHERD_SHARD_INLINE_MAX);
     if (has & BODY) at = put_body(at, r->body);
     out->size = (size_t)(at - out->data);
     SHERD_ASSERT(out->size <= out->capacity);
     return 0;
 }
 
-static void take_value(struct sherd_bytes_reader *b, uint8_t form, struct sherd_request *r)
+/* Returns the fields that the kind has. */
+static uint16_t take_request_head(struct sherd_bytes_reader *b, struct sherd_wire_reader *in,
+                                  struct sherd_request *r)
 {
-    r->version = take_version(b, form, r->ballot);
+    r->kind = sherd_bytes_take_u8(b);
+    r->slot = sherd_bytes_take_u8(b);
+
+    uint16_t has = request_fields_of(r->kind);
+    struct delta_reader d = begin_take_deltas(b, in->history.head);
+    size_t key_size = 0;
+
+    r->id = take_id(&d);
+    if (has & EPOCH) r->epoch = (uint32_t)take_delta(&d, HEAD_EPOCH, UINT32_MAX);
+    r->flags = (uint8_t)take_delta(&d, REQUEST_FLAGS, REQUEST_FLAGS_ALL);
+    if (has & ACKED) r->acked = (uint32_t)take_delta(&d, REQUEST_ACKED, UINT32_MAX);
+    if (has & KEY) key_size = (size_t)take_delta(&d, REQUEST_KEY_SIZE, SHERD_KEY_BYTES_MAX);
+    end_take_deltas(&d);
+    sherd_bytes_require(b, has != 0 && r->slot < SHERD_SLOTS_MAX);
+    if ((has & KEY) == 0) return has;
+    sherd_bytes_require(b, key_size != 0 || (has & LIST));
+    r->key = take_next_key(b, in, key_size);
+    return has;
+}
+
+static void take_value(struct sherd_bytes_reader *b, struct sherd_wire_reader *in,
+                       struct sherd_request *r)
+{
+    size_t frame = in->next_frame;
+    struct sherd_entry e;
+
+    take_next_entry(b, in, SHERD_SHARD_INLINE_MAX, &e);
+    sherd_bytes_require(b, !e.committed && !e.has_shard && !e.shed);
+    r->ballot = e.ballot;
+    r->version = e.version;
+    r->meta = e.meta;
+    r->crc = e.crc;
+    r->shard = e.shard;
+    if (in->next_frame != frame) r->shard_frame = (int)frame;
     if (r->flags & SHERD_WITH_EXPECT) r->expect = take_ballot(b);
-    r->meta = take_meta(b);
-    r->crc = sherd_bytes_take_u32(b);
     if (!sherd_request_has_home(r)) return;
     r->home.partition = sherd_bytes_take_u16(b);
     r->home.map_version = sherd_bytes_take_u32(b);
@@ -301,134 +489,138 @@ static void take_list(struct sherd_bytes_reader *b, struct sherd_request *r)
     sherd_bytes_require(b, r->what <= LIST_LAST);
 }
 
-static void take_request_shard(struct sherd_bytes_reader *b, struct sherd_wire_reader *from,
-                               struct sherd_request *r)
-{
-    size_t frame = from->next_frame;
-
-    r->shard = take_shard(b, from, SHERD_SHARD_INLINE_MAX);
-    if (from->next_frame != frame) r->shard_frame = (int)frame;
-}
-
-/* Fills the head; returns the form, and which fields follow through *has. */
-static uint8_t take_request_head(struct sherd_bytes_reader *b, struct sherd_request *r,
-                                 uint16_t *has)
-{
-    r->id = sherd_bytes_take_u64(b);
-    r->kind = sherd_bytes_take_u8(b);
-    r->flags = sherd_bytes_take_u8(b);
-    r->slot = sherd_bytes_take_u8(b);
-    *has = request_fields_of(r->kind);
-
-    uint8_t form = sherd_bytes_take_u8(b);
-    sherd_bytes_require(b, *has != 0 && (r->flags & ~REQUEST_FLAGS_ALL) == 0 &&
-                               r->slot < SHERD_SLOTS_MAX &&
-                               form <= (*has & VALUE ? FORM_VERSION | FORM_SHARD : 0));
-    return form;
-}
-
 int sherd_wire_next_request(struct sherd_wire_reader *in, struct sherd_request *out)
 {
-    struct sherd_wire_reader moved = *in;
     struct sherd_bytes_reader b;
-    uint16_t has = 0;
 
     int rc = next_record(in, SHERD_REQUESTS, &b);
     if (rc < 0) return rc;
 
     *out = (struct sherd_request){.shard_frame = -1};
-    uint8_t form = take_request_head(&b, out, &has);
-    if (has & EPOCH) out->epoch = sherd_bytes_take_u32(&b);
-    if (has & BALLOT) out->ballot = take_ballot(&b);
-    if (has & ACKED) out->acked = sherd_bytes_take_u32(&b);
-    if (has & VALUE) take_value(&b, form, out);
+    uint16_t has = take_request_head(&b, in, out);
+    if (has & BALLOT) out->ballot = take_next_ballot(&b, &in->history);
+    if (has & VALUE) take_value(&b, in, out);
     if (has & LIST) take_list(&b, out);
     if (has & PARTITION) out->partition = sherd_bytes_take_u16(&b);
     sherd_bytes_require(&b, out->partition < SHERD_PARTITIONS);
     if (has & SINCE) out->since = sherd_bytes_take_u64(&b);
-    if (has & KEY) out->key = take_key(&b, (has & LIST) != 0);
-    if (form & FORM_SHARD) take_request_shard(&b, &moved, out);
     if (has & BODY)
         out->body = take_body(&b, has & LIST ? SHERD_KEY_BYTES_MAX : SHERD_MESSAGE_BYTES_MAX);
-    return end_record(in, &moved, &b);
+    return end_record(in, &b);
 }
 
 /* Answers */
 
-static bool has_fence(const struct sherd_answer *a)
+size_t sherd_wire_answer_bytes_max(const struct sherd_answer *a)
 {
-    return (answer_fields_of(a->kind) & FENCE) && a->fence.confirmed != 0;
-}
+    if (a->kind == SHERD_PAGE) return SHERD_WIRE_PAGE_HEAD_BYTES + a->body.size;
 
-static uint8_t *put_fence(uint8_t *at, struct sherd_fence fence)
-{
-    return sherd_bytes_put_u32(sherd_bytes_put_u32(at, fence.confirmed), fence.collected);
-}
-
-static void take_fence(struct sherd_bytes_reader *b, struct sherd_answer *a)
-{
-    a->flags &= (uint8_t)~FLAG_FENCE;
-    a->fence.confirmed = sherd_bytes_take_u32(b);
-    a->fence.collected = sherd_bytes_take_u32(b);
-    sherd_bytes_require(b, has_fence(a) && a->fence.collected <= a->fence.confirmed);
-}
-
-size_t sherd_wire_answer_bytes(const struct sherd_answer *a)
-{
     uint8_t has = answer_fields_of(a->kind);
-    size_t size = ANSWER_HEAD_BYTES;
+    size_t size = SHERD_WIRE_ANSWER_FIELDS_MAX + (has & ANSWER_BODY ? a->body.size : 0);
 
-    if (has & MAP_VERSION) size += sizeof(a->map_version);
-    if (has & MAX) size += BALLOT_BYTES;
-    if (has_fence(a)) size += FENCE_BYTES;
-    if (has & ENTRIES) size += entries_bytes(a->entries, a->entry_count, sherd_wire_inline_max(a));
-    if (has & ANSWER_BODY) size += sizeof(uint32_t) + a->body.size;
+    for (uint8_t i = 0; (has & ENTRIES) && i < a->entry_count; i++) {
+        struct sherd_bytes shard = a->entries[i].shard;
+
+        size += SHERD_WIRE_ENTRY_FIELDS_MAX;
+        if (shard.data != NULL && shard.size <= sherd_wire_inline_max(a)) size += shard.size;
+    }
     return size;
 }
 
-int sherd_wire_put_answer(struct sherd_writer_buffer *out, const struct sherd_answer *a)
+/* What precedes a body has a fixed size, so that the body can be written in its place first. */
+static uint8_t *put_fixed_head(uint8_t *at, const struct sherd_answer *a, uint8_t has)
+{
+    at = sherd_bytes_put_u64(at, a->id);
+    at = sherd_bytes_put_u32(at, a->epoch);
+    at = sherd_bytes_put_u8(at, a->reason);
+    if ((has & FENCE) == 0) return at;
+    return sherd_bytes_put_u32(sherd_bytes_put_u32(at, a->fence.confirmed), a->fence.collected);
+}
+
+static uint8_t *put_answer_head(uint8_t *at, struct sherd_wire_history *history,
+                                const struct sherd_answer *a, uint8_t has)
+{
+    at = sherd_bytes_put_u8(at, a->kind);
+    at = sherd_bytes_put_u8(at, a->slot);
+    at = sherd_bytes_put_u8(at, a->flags);
+    if (has & ANSWER_BODY) return put_fixed_head(at, a, has);
+
+    struct delta_writer w = begin_put_deltas(at, history->head);
+    put_id(&w, a->id);
+    put_delta(&w, HEAD_EPOCH, a->epoch);
+    put_delta(&w, ANSWER_REASON, a->reason);
+    if (has & FENCE) put_delta(&w, ANSWER_CONFIRMED, a->fence.confirmed);
+    if (has & FENCE) put_delta(&w, ANSWER_COLLECTED, a->fence.collected);
+    if (has & ENTRIES) put_delta(&w, ANSWER_ENTRY_COUNT, a->entry_count);
+    return end_put_deltas(&w);
+}
+
+int sherd_wire_put_answer(struct sherd_writer_buffer *out, struct sherd_wire_history *history,
+                          const struct sherd_answer *a)
 {
     uint8_t has = answer_fields_of(a->kind);
-    size_t size = sherd_wire_answer_bytes(a);
+    uint8_t count = has & ENTRIES ? a->entry_count : 0;
 
-    SHERD_ASSERT(has != 0 && a->slot < SHERD_SLOTS_MAX);
-    if (room(out) < size) return -ENOBUFS;
+    SHERD_ASSERT(has != 0 && a->slot < SHERD_SLOTS_MAX && count <= SHERD_ENTRIES_MAX);
+    if (room(out) < sherd_wire_answer_bytes_max(a)) return -ENOBUFS;
 
-    uint8_t *at = out->data + out->size;
-    at = sherd_bytes_put_u64(at, a->id);
-    at = sherd_bytes_put_u8(at, a->kind);
-    at = sherd_bytes_put_u8(at, a->flags | (has_fence(a) ? FLAG_FENCE : 0));
-    at = sherd_bytes_put_u8(at, a->slot);
-    at = sherd_bytes_put_u8(at, a->reason);
-    at = sherd_bytes_put_u32(at, a->epoch);
+    uint8_t *at = put_answer_head(out->data + out->size, history, a, has);
     if (has & MAP_VERSION) at = sherd_bytes_put_u64(at, a->map_version);
     if (has & MAX) at = put_ballot(at, a->max);
-    if (has_fence(a)) at = put_fence(at, a->fence);
-    if (has & ENTRIES) at = put_entries(at, a->entries, a->entry_count, sherd_wire_inline_max(a));
+    for (uint8_t i = 0; i < count; i++)
+        at = put_next_entry(at, history, &a->entries[i], sherd_wire_inline_max(a));
     if (has & ANSWER_BODY) at = put_body(at, a->body);
-    out->size += size;
-    SHERD_ASSERT(at == out->data + out->size);
+    out->size = (size_t)(at - out->data);
+    SHERD_ASSERT(out->size <= out->capacity);
     return 0;
 }
 
-static uint8_t take_answer_head(struct sherd_bytes_reader *b, struct sherd_answer *a)
+static void take_fixed_head(struct sherd_bytes_reader *b, uint8_t has, struct sherd_answer *a)
 {
     a->id = sherd_bytes_take_u64(b);
-    a->kind = sherd_bytes_take_u8(b);
-    a->flags = sherd_bytes_take_u8(b);
-    a->slot = sherd_bytes_take_u8(b);
-    a->reason = sherd_bytes_take_u8(b);
     a->epoch = sherd_bytes_take_u32(b);
+    a->reason = sherd_bytes_take_u8(b);
+    if ((has & FENCE) == 0) return;
+    a->fence.confirmed = sherd_bytes_take_u32(b);
+    a->fence.collected = sherd_bytes_take_u32(b);
+}
+
+static void take_head_deltas(struct sherd_bytes_reader *b, struct sherd_wire_history *history,
+                             uint8_t has, struct sherd_answer *a)
+{
+    struct delta_reader d = begin_take_deltas(b, history->head);
+
+    a->id = take_id(&d);
+    a->epoch = (uint32_t)take_delta(&d, HEAD_EPOCH, UINT32_MAX);
+    a->reason = (uint8_t)take_delta(&d, ANSWER_REASON, UINT8_MAX);
+    if (has & FENCE) a->fence.confirmed = (uint32_t)take_delta(&d, ANSWER_CONFIRMED, UINT32_MAX);
+    if (has & FENCE) a->fence.collected = (uint32_t)take_delta(&d, ANSWER_COLLECTED, UINT32_MAX);
+    if (has & ENTRIES)
+        a->entry_count = (uint8_t)take_delta(&d, ANSWER_ENTRY_COUNT, SHERD_ENTRIES_MAX);
+    end_take_deltas(&d);
+}
+
+/* Returns the fields that the kind has. */
+static uint8_t take_answer_head(struct sherd_bytes_reader *b, struct sherd_wire_history *history,
+                                struct sherd_answer *a)
+{
+    a->kind = sherd_bytes_take_u8(b);
+    a->slot = sherd_bytes_take_u8(b);
+    a->flags = sherd_bytes_take_u8(b);
 
     uint8_t has = answer_fields_of(a->kind);
-    sherd_bytes_require(b, has != 0 && (a->flags & ~(ANSWER_FLAGS_ALL | FLAG_FENCE)) == 0 &&
-                               a->slot < SHERD_SLOTS_MAX && a->reason <= REASON_LAST);
+    if (has & ANSWER_BODY)
+        take_fixed_head(b, has, a);
+    else
+        take_head_deltas(b, history, has, a);
+    sherd_bytes_require(b, has != 0 && (a->flags & ~ANSWER_FLAGS_ALL) == 0 &&
+                               a->slot < SHERD_SLOTS_MAX && a->reason <= REASON_LAST &&
+                               a->fence.collected <= a->fence.confirmed);
     return has;
 }
 
 int sherd_wire_next_answer(struct sherd_wire_reader *in, struct sherd_answer *out)
 {
-    struct sherd_wire_reader moved = *in;
     struct sherd_bytes_reader b;
 
     int rc = next_record(in, SHERD_ANSWERS, &b);
@@ -437,12 +629,11 @@ int sherd_wire_next_answer(struct sherd_wire_reader *in, struct sherd_answer *ou
     /* Not the entries: most answers have one or none, and zeroing a dozen would be the cost. */
     memset(out, 0, offsetof(struct sherd_answer, entries));
     out->body = (struct sherd_bytes){NULL, 0};
-    uint8_t has = take_answer_head(&b, out);
+    uint8_t has = take_answer_head(&b, &in->history, out);
     if (has & MAP_VERSION) out->map_version = sherd_bytes_take_u64(&b);
     if (has & MAX) out->max = take_ballot(&b);
-    if (out->flags & FLAG_FENCE) take_fence(&b, out);
-    if (has & ENTRIES)
-        out->entry_count = take_entries(&b, &moved, sherd_wire_inline_max(out), out->entries);
+    for (uint8_t i = 0; i < out->entry_count && !b.broken; i++)
+        take_next_entry(&b, in, sherd_wire_inline_max(out), &out->entries[i]);
     if (has & ANSWER_BODY) out->body = take_body(&b, SHERD_MESSAGE_BYTES_MAX);
-    return end_record(in, &moved, &b);
+    return end_record(in, &b);
 }

@@ -31,7 +31,7 @@ static void ask(const struct query *q, zmq_pollitem_t *item, const char *endpoin
     const int off = 0, reconnect_ms = RECONNECT_MS;
     const struct sherd_request r = {.id = 1, .kind = SHERD_GET_MAP, .shard_frame = -1};
     struct sherd_envelope e = {.type = SHERD_REQUESTS, .count = 1, .number = 1};
-    uint8_t bytes[SHERD_ENVELOPE_BYTES + sizeof(r)];
+    uint8_t bytes[SHERD_ENVELOPE_BYTES + SHERD_WIRE_REQUEST_FIELDS_MAX];
     struct sherd_writer_buffer out = {bytes, 0, sizeof(bytes)};
     void *socket = item->socket = zmq_socket(q->zmq_context, ZMQ_DEALER);
 
@@ -40,7 +40,7 @@ static void ask(const struct query *q, zmq_pollitem_t *item, const char *endpoin
     zmq_setsockopt(socket, ZMQ_LINGER, &off, sizeof(off));
     zmq_setsockopt(socket, ZMQ_RECONNECT_IVL, &reconnect_ms, sizeof(reconnect_ms));
     if (sherd_curve_set_client(socket, q->keys) < 0 || sherd_wire_put_envelope(&out, &e) < 0 ||
-        sherd_wire_put_request(&out, &r) < 0)
+        sherd_wire_put_request(&out, &(struct sherd_wire_history){0}, &r) < 0)
         return;
 
     unsigned copies =

@@ -180,6 +180,7 @@ int sherd_router_begin(struct sherd_router_reply *r, const struct sherd_envelope
 {
     drop_reply_frames(r);
     r->buffer.size = 0;
+    r->history = (struct sherd_wire_history){0};
     r->checked_bytes = 0;
     r->count = 0;
     if (reserve(r, SHERD_ENVELOPE_BYTES) < 0) return -ENOMEM;
@@ -212,12 +213,12 @@ int sherd_router_add_answer(struct sherd_router_reply *r, const struct sherd_ans
                             zmq_msg_t *const *framed)
 {
     size_t frames_before = r->frame_count;
-    int rc = r->count == SHERD_RECORDS_MAX ? -E2BIG : reserve(r, sherd_wire_answer_bytes(a));
+    int rc = r->count == SHERD_RECORDS_MAX ? -E2BIG : reserve(r, sherd_wire_answer_bytes_max(a));
 
     for (uint8_t i = 0; rc == 0 && i < a->entry_count; i++)
         if (a->entries[i].shard.data && a->entries[i].shard.size > sherd_wire_inline_max(a))
             rc = sherd_router_add_frame(r, framed[i]);
-    if (rc == 0) rc = sherd_wire_put_answer(&r->buffer, a);
+    if (rc == 0) rc = sherd_wire_put_answer(&r->buffer, &r->history, a);
     if (rc < 0) {
         while (r->frame_count > frames_before)
             zmq_msg_close(&r->frames[--r->frame_count]);
@@ -231,9 +232,9 @@ int sherd_router_add_answer(struct sherd_router_reply *r, const struct sherd_ans
 
 int sherd_router_add_request(struct sherd_router_reply *r, const struct sherd_request *request)
 {
-    int rc = reserve(r, sherd_wire_request_bytes(request));
+    int rc = reserve(r, sherd_wire_request_bytes_max(request));
 
-    if (rc == 0) rc = sherd_wire_put_request(&r->buffer, request);
+    if (rc == 0) rc = sherd_wire_put_request(&r->buffer, &r->history, request);
     if (rc == 0) r->count++;
     return rc;
 }

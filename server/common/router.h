@@ -49,7 +49,8 @@ struct sherd_router_allowance {
 /* An answer, or another message to one peer, being built. Zero it before first use. */
 struct sherd_router_reply {
     struct sherd_writer_buffer buffer; /* malloc'ed; begins with the envelope */
-    zmq_msg_t *frames;                 /* framed shards, in order */
+    struct sherd_wire_history history;
+    zmq_msg_t *frames; /* framed shards, in order */
     size_t frame_count, frame_capacity, frame_bytes;
     size_t checked_bytes;                    /* of stored shards, for its requests: sent or not */
     uint32_t count;                          /* records */

@@ -184,10 +184,9 @@ static void list_keys_in_place(struct sherd_listing *l, const struct sherd_reque
                                const struct sherd_rights *rights, struct sherd_writer_buffer *reply,
                                struct sherd_answer *a)
 {
-    /* First, since the size of the answer's head depends on it. */
     a->fence = l->partitions->states[r->partition].collection.fence;
 
-    size_t size = reply->size, head = sherd_wire_answer_bytes(a);
+    size_t size = reply->size, head = SHERD_WIRE_PAGE_HEAD_BYTES;
     size_t likely = (r->flags & SHERD_WITH_SHARD) ? limit_of(r) : 0; /* to grow is to copy */
 
     if (!reserve(reply, head + likely) && !reserve(reply, head)) {

@@ -17,6 +17,10 @@
 
 enum { INPUT_MESSAGE, INPUT_PAGE, INPUT_FRAME, INPUT_RECORD, INPUT_COUNT };
 enum { FRAMES_MAX = 4 };
+/* Writers ask for room for the longest form of a record. */
+enum {
+    SPARE_BYTES = SHERD_WIRE_REQUEST_FIELDS_MAX + SHERD_ENTRIES_MAX * SHERD_WIRE_ENTRY_FIELDS_MAX
+};
 
 static bool is_size(const struct sherd_meta *m)
 {
@@ -57,6 +61,7 @@ static int recode(struct sherd_wire_reader *in, struct sherd_writer_buffer *agai
 {
     static struct sherd_answer answer;
     struct sherd_request request = {0};
+    struct sherd_wire_history history = {0};
     bool requests = in->type == SHERD_REQUESTS;
 
     for (;;) {
@@ -67,15 +72,16 @@ static int recode(struct sherd_wire_reader *in, struct sherd_writer_buffer *agai
             check_limits(&request);
         else
             check_answer_limits(&answer);
-        rc = requests ? sherd_wire_put_request(again, &request)
-                      : sherd_wire_put_answer(again, &answer);
+        rc = requests ? sherd_wire_put_request(again, &history, &request)
+                      : sherd_wire_put_answer(again, &history, &answer);
         SHERD_ASSERT(rc == 0);
     }
 }
 
 static void check_message(const struct sherd_bytes *frames, size_t frame_count)
 {
-    struct sherd_writer_buffer again = {malloc(frames[0].size + 1), 0, frames[0].size};
+    size_t capacity = frames[0].size + SPARE_BYTES;
+    struct sherd_writer_buffer again = {malloc(capacity), 0, capacity};
     struct sherd_wire_reader in = {0};
     struct sherd_envelope envelope = {0};
 

@@ -121,10 +121,10 @@ static void begin(struct sherd_writer_buffer *out, uint8_t type)
     SHERD_ASSERT(sherd_wire_put_envelope(out, &e) == 0);
 }
 
-/* `again` is what a record of `size` bytes, just decoded, encodes to. */
+/* `again` is what a record of at most `size` bytes, just decoded, encodes to. */
 static void check_again(const struct sent *s, const struct sherd_writer_buffer *again, size_t size)
 {
-    SHERD_ASSERT(s->frames[0].size == SHERD_ENVELOPE_BYTES + size);
+    SHERD_ASSERT(s->frames[0].size <= SHERD_ENVELOPE_BYTES + size);
     fuzz_same(s->frames[0], (struct sherd_bytes){again->data, again->size});
 }
 
@@ -138,7 +138,7 @@ static void check_request(struct sent *s, const struct sherd_request *r)
     struct sherd_request got = {0};
 
     begin(&out, SHERD_REQUESTS);
-    SHERD_ASSERT(sherd_wire_put_request(&out, r) == 0);
+    SHERD_ASSERT(sherd_wire_put_request(&out, &(struct sherd_wire_history){0}, r) == 0);
     s->frames[0] = (struct sherd_bytes){out.data, out.size};
     add_frame(s, r->shard, SHERD_SHARD_INLINE_MAX);
     SHERD_ASSERT(sherd_wire_open(&in, s->frames, s->frame_count, &e) == 0);
@@ -146,8 +146,8 @@ static void check_request(struct sent *s, const struct sherd_request *r)
     SHERD_ASSERT(got.id == r->id && got.kind == r->kind && got.flags == r->flags);
     SHERD_ASSERT(got.slot == r->slot && got.shard.size == r->shard.size);
     begin(&again, SHERD_REQUESTS);
-    SHERD_ASSERT(sherd_wire_put_request(&again, &got) == 0);
-    check_again(s, &again, sherd_wire_request_bytes(r));
+    SHERD_ASSERT(sherd_wire_put_request(&again, &(struct sherd_wire_history){0}, &got) == 0);
+    check_again(s, &again, sherd_wire_request_bytes_max(r));
     SHERD_ASSERT(sherd_wire_next_request(&in, &got) == -ENODATA);
 }
 
@@ -161,7 +161,7 @@ static void check_answer(struct sent *s, const struct sherd_answer *a)
     struct sherd_envelope e = {0};
 
     begin(&out, SHERD_ANSWERS);
-    SHERD_ASSERT(sherd_wire_put_answer(&out, a) == 0);
+    SHERD_ASSERT(sherd_wire_put_answer(&out, &(struct sherd_wire_history){0}, a) == 0);
     s->frames[0] = (struct sherd_bytes){out.data, out.size};
     for (uint8_t i = 0; i < a->entry_count; i++)
         add_frame(s, a->entries[i].shard, sherd_wire_inline_max(a));
@@ -171,8 +171,8 @@ static void check_answer(struct sent *s, const struct sherd_answer *a)
     SHERD_ASSERT(got.slot == a->slot && got.reason == a->reason && got.epoch == a->epoch);
     SHERD_ASSERT(got.entry_count == a->entry_count);
     begin(&again, SHERD_ANSWERS);
-    SHERD_ASSERT(sherd_wire_put_answer(&again, &got) == 0);
-    check_again(s, &again, sherd_wire_answer_bytes(a));
+    SHERD_ASSERT(sherd_wire_put_answer(&again, &(struct sherd_wire_history){0}, &got) == 0);
+    check_again(s, &again, sherd_wire_answer_bytes_max(a));
     SHERD_ASSERT(sherd_wire_next_answer(&in, &got) == -ENODATA);
 }
 

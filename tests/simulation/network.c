@@ -155,7 +155,7 @@ void sim_send_request(struct sim_cluster *c, uint8_t from, uint8_t to,
     struct sherd_writer_buffer bytes = {room, 0, sizeof(room)};
     int rc = sherd_wire_put_envelope(&bytes, e);
 
-    if (rc == 0) rc = sherd_wire_put_request(&bytes, r);
+    if (rc == 0) rc = sherd_wire_put_request(&bytes, &(struct sherd_wire_history){0}, r);
     SHERD_ASSERT(rc == 0);
     post(c, from, to, &bytes, r->kind);
 }
@@ -167,7 +167,7 @@ void sim_send_answer(struct sim_cluster *c, uint8_t from, uint8_t to,
     struct sherd_writer_buffer bytes = {room, 0, sizeof(room)};
     int rc = sherd_wire_put_envelope(&bytes, e);
 
-    if (rc == 0) rc = sherd_wire_put_answer(&bytes, a);
+    if (rc == 0) rc = sherd_wire_put_answer(&bytes, &(struct sherd_wire_history){0}, a);
     SHERD_ASSERT(rc == 0);
     post(c, from, to, &bytes, 0);
 }

@@ -49,6 +49,7 @@ struct fake_turn {
     struct sherd_bytes views[FRAMES_MAX];
     size_t frame_count;
     struct sherd_writer_buffer out, page;  /* kept: under a sanitizer new memory takes long */
+    struct sherd_wire_history history;     /* of `out` */
     struct sherd_bytes shards[FRAMES_MAX]; /* of the answers, to be sent as frames */
     size_t shard_count;
     uint32_t answers;
@@ -181,7 +182,7 @@ static void put_answer(struct fake_turn *t, struct sherd_answer *a)
         if (t->shard_count == FRAMES_MAX) abort();
         t->shards[t->shard_count++] = e->shard;
     }
-    if (sherd_wire_put_answer(&t->out, a) < 0) abort();
+    if (sherd_wire_put_answer(&t->out, &t->history, a) < 0) abort();
     t->answers++;
 }
 
@@ -462,6 +463,7 @@ static void serve_message(struct fake_turn *t)
     refused = (e.incarnation != 0 && e.incarnation != t->node->incarnation) ||
               (t->mode == FAKE_FORGETFUL && e.number % 3 == 0);
     t->out.size = SHERD_ENVELOPE_BYTES;
+    t->history = (struct sherd_wire_history){0};
     t->answers = 0;
     t->shard_count = 0;
     while (sherd_wire_next_request(&in, &r) == 0) {

@@ -193,6 +193,8 @@ struct sherd_answer wire_random_answer(uint8_t kind, bool small)
         a.map_version = wire_random();
     if (kind == SHERD_NACK || kind == SHERD_PROMISED || kind == SHERD_RECALLED)
         a.max = random_ballot();
+    if (kind == SHERD_STATE || kind == SHERD_PROMISED || kind == SHERD_PAGE)
+        a.fence = (struct sherd_fence){a.epoch >> 8, a.epoch >> 16};
     if (kind == SHERD_STATE || kind == SHERD_PROMISED || kind == SHERD_RECALLED)
         a.entry_count = (uint8_t)wire_below(SHERD_ENTRIES_MAX + 1);
     for (uint8_t i = 0; i < a.entry_count; i++)
@@ -226,8 +228,7 @@ void wire_send_request(struct wire_message *m, const struct sherd_request *r)
 {
     size_t before = m->out.size;
 
-    assert_int_equal(sherd_wire_put_request(&m->out, r), 0);
-    assert_int_equal(m->out.size - before, sherd_wire_request_bytes(r));
+    assert_int_equal(sherd_wire_put_request(&m->out, &m->history, r), 0);
     assert_true(m->out.size - before <= sherd_wire_request_bytes_max(r));
     send_frame(m, r->shard, SHERD_SHARD_INLINE_MAX);
     m->frames[0] = (struct sherd_bytes){m->out.data, m->out.size};
@@ -237,8 +238,8 @@ void wire_send_answer(struct wire_message *m, const struct sherd_answer *a)
 {
     size_t before = m->out.size;
 
-    assert_int_equal(sherd_wire_put_answer(&m->out, a), 0);
-    assert_int_equal(m->out.size - before, sherd_wire_answer_bytes(a));
+    assert_int_equal(sherd_wire_put_answer(&m->out, &m->history, a), 0);
+    assert_true(m->out.size - before <= sherd_wire_answer_bytes_max(a));
     for (uint8_t i = 0; i < a->entry_count; i++)
         send_frame(m, a->entries[i].shard, sherd_wire_inline_max(a));
     m->frames[0] = (struct sherd_bytes){m->out.data, m->out.size};

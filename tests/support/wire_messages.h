@@ -24,6 +24,7 @@ extern uint8_t wire_buffer[WIRE_BUFFER_BYTES]; /* frame 0 of the one message the
 /* A message as its sender has it: frame 0, and the shards that travel beside it. */
 struct wire_message {
     struct sherd_writer_buffer out;
+    struct sherd_wire_history history;
     struct sherd_bytes frames[WIRE_FRAMES_MAX];
     size_t frame_count;
 };

@@ -70,11 +70,12 @@ static struct sherd_bytes attacker_learn(struct attacker *a, zmq_msg_t *message)
     static struct sherd_answer answer;
     struct sherd_wire_reader in;
     struct sherd_bytes view;
-    uint8_t bytes[200];
+    uint8_t bytes[256];
     struct sherd_writer_buffer out = {bytes, 0, sizeof(bytes)};
 
     e.number = ++a->target.number;
-    TEST_CHECK(sherd_wire_put_envelope(&out, &e) == 0 && sherd_wire_put_request(&out, &r) == 0);
+    TEST_CHECK(sherd_wire_put_envelope(&out, &e) == 0 &&
+               sherd_wire_put_request(&out, &(struct sherd_wire_history){0}, &r) == 0);
     TEST_CHECK(zmq_send(a->socket, bytes, out.size, 0) >= 0);
     zmq_msg_init(message);
     if (zmq_msg_recv(message, a->socket, 0) < 0) test_fail("no map: %s", zmq_strerror(errno));
@@ -214,6 +215,7 @@ static void expect_bounded_reply(const struct cluster *c, void *zmq_context)
     struct sherd_request r = {.id = 1, .kind = SHERD_GET_MAP, .shard_frame = -1};
     struct sherd_envelope e = {.type = SHERD_REQUESTS, .count = SHERD_RECORDS_MAX};
     struct sherd_writer_buffer out = {bytes, 0, sizeof(bytes)};
+    struct sherd_wire_history history = {0};
     char endpoint[CLUSTER_ENDPOINT_SIZE];
     struct attacker a;
 
@@ -221,7 +223,7 @@ static void expect_bounded_reply(const struct cluster *c, void *zmq_context)
     attacker_open(&a, zmq_context, endpoint);
     TEST_CHECK(sherd_wire_put_envelope(&out, &e) == 0);
     for (unsigned i = 0; i < e.count; i++)
-        TEST_CHECK(sherd_wire_put_request(&out, &r) == 0);
+        TEST_CHECK(sherd_wire_put_request(&out, &history, &r) == 0);
     TEST_CHECK(zmq_send(a.socket, bytes, out.size, 0) >= 0);
     int size = zmq_recv(a.socket, bytes, sizeof(bytes), 0);
     TEST_CHECK(size > 0 && size < 2 * SHERD_ANSWERS_BYTES_MAX);

@@ -24,6 +24,7 @@ sherd_add_test(unit collect LINKS sherd_coord)
 sherd_add_test(unit wire SOURCES fuzz/fuzz_wire.c fuzz/records.c support/wire_messages.c
   LINKS sherd_coord)
 sherd_add_test(unit wire_limits SOURCES support/wire_messages.c LINKS sherd_coord)
+sherd_add_test(unit wire_deltas SOURCES support/wire_messages.c LINKS sherd_coord)
 sherd_add_test(unit map_codec SOURCES support/random_map.c LINKS sherd_coord)
 sherd_add_test(unit placement LINKS sherd_coord)
 sherd_add_test(unit partition LINKS sherd_coord)

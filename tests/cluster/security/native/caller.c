@@ -64,12 +64,13 @@ void caller_send(struct caller *c, struct sherd_request r)
     const struct sherd_request ping = {.id = PING_ID, .kind = SHERD_PING};
     uint8_t bytes[4096];
     struct sherd_writer_buffer out = {bytes, 0, sizeof(bytes)};
+    struct sherd_wire_history history = {0};
 
     r.id = REQUEST_ID;
     c->envelope.number++;
     assert_int_equal(sherd_wire_put_envelope(&out, &c->envelope), 0);
-    assert_int_equal(sherd_wire_put_request(&out, &r), 0);
-    assert_int_equal(sherd_wire_put_request(&out, &ping), 0);
+    assert_int_equal(sherd_wire_put_request(&out, &history, &r), 0);
+    assert_int_equal(sherd_wire_put_request(&out, &history, &ping), 0);
     (void)zmq_send(c->socket, bytes, out.size, ZMQ_DONTWAIT); /* a refused socket takes nothing */
 }
 

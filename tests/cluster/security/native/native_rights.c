@@ -222,26 +222,28 @@ static bool has_row(unsigned kind, unsigned what)
     return false;
 }
 
-/* Whether the wire format has this request. The probe is encoded as a LIST or as a PING. */
+/* Whether the wire format has this request: the probe has zeros for all fields, and is tried
+ * with and without a key. */
 static bool is_on_the_wire(unsigned kind, unsigned what)
 {
-    enum { KIND_AT = SHERD_ENVELOPE_BYTES + 8 };
+    enum { MASK_AT = 2, KEY_SIZE_BIT = 64, WHAT_AT = 5, FIELDS_MAX = 64 };
     const struct sherd_envelope e = {.type = SHERD_REQUESTS, .count = 1};
-    struct sherd_request r = {.kind = (uint8_t)kind, .what = (uint8_t)what};
-    const struct sherd_request ping = {.kind = SHERD_PING};
-    uint8_t bytes[256];
+    uint8_t bytes[SHERD_ENVELOPE_BYTES + FIELDS_MAX] = {0}, *record = bytes + SHERD_ENVELOPE_BYTES;
     struct sherd_writer_buffer out = {bytes, 0, sizeof(bytes)};
+    const struct sherd_bytes frame = {bytes, sizeof(bytes)};
     struct sherd_wire_reader in;
     struct sherd_envelope read;
+    struct sherd_request r;
 
-    if (kind != SHERD_LIST && sherd_wire_request_bytes(&r) > sherd_wire_request_bytes(&ping))
-        return true;
     assert_int_equal(sherd_wire_put_envelope(&out, &e), 0);
-    assert_int_equal(sherd_wire_put_request(&out, kind == SHERD_LIST ? &r : &ping), 0);
-    bytes[KIND_AT] = (uint8_t)kind;
+    record[0] = (uint8_t)kind;
+    record[WHAT_AT] = (uint8_t)what;
+    assert_int_equal(sherd_wire_open(&in, &frame, 1, &read), 0);
+    if (sherd_wire_next_request(&in, &r) == 0) return true;
+    if (kind == SHERD_LIST) return false;
 
-    const struct sherd_bytes frame = {bytes, out.size};
-
+    record[MASK_AT] = KEY_SIZE_BIT;
+    record[MASK_AT + 1] = 2; /* the key is one byte longer than none */
     assert_int_equal(sherd_wire_open(&in, &frame, 1, &read), 0);
     return sherd_wire_next_request(&in, &r) == 0;
 }

@@ -97,6 +97,8 @@ static void same_answer(const struct sherd_answer *a, const struct sherd_answer 
     assert_int_equal(a->epoch, b->epoch);
     assert_int_equal(a->map_version, b->map_version);
     same_ballot(a->max, b->max);
+    assert_int_equal(a->fence.confirmed, b->fence.confirmed);
+    assert_int_equal(a->fence.collected, b->fence.collected);
     assert_int_equal(a->entry_count, b->entry_count);
     for (uint8_t i = 0; i < a->entry_count; i++)
         same_entry(&a->entries[i], &b->entries[i]);
@@ -151,6 +153,40 @@ static void answers_round_trip(void **state)
         }
         assert_int_equal(sherd_wire_next_answer(&in, &a), -ENODATA);
     }
+}
+
+/* Keys of two letters and of all sizes around the limit share prefixes of every length. As in a
+ * server, a whole group is read before any of it is used. */
+static void similar_requests_round_trip(void **state)
+{
+    enum { GROUP = SHERD_WIRE_KEYS_KEPT, COUNT = 20 * GROUP, SIZE = SHERD_WIRE_SHORT_KEY_MAX + 3 };
+    static const uint8_t kinds[] = {SHERD_PREPARE, SHERD_COMMIT, SHERD_READ};
+    static struct sherd_request sent[COUNT], got[GROUP];
+    static uint8_t keys[COUNT][SIZE];
+    struct sherd_wire_reader in;
+    struct wire_message m;
+
+    (void)state;
+    wire_begin(&m, SHERD_REQUESTS, COUNT);
+    for (size_t i = 0; i < COUNT; i++) {
+        sent[i] =
+            i > 0 && wire_below(2) ? sent[i - 1] : wire_random_request(kinds[wire_below(3)], true);
+        sent[i].id += wire_below(3) - UINT64_C(1);
+        if (sent[i].shard.data) sent[i].shard.size = 1;
+        memset(keys[i], 'a', SIZE);
+        keys[i][wire_below(SIZE)] = 'b';
+        sent[i].key = (struct sherd_bytes){keys[i], wire_below(2) ? SIZE - wire_below(6)
+                                                                  : 1 + wire_below(SIZE)};
+        wire_send_request(&m, &sent[i]);
+    }
+    wire_open(&in, &m);
+    for (size_t first = 0; first < COUNT; first += GROUP) {
+        for (size_t i = 0; i < GROUP; i++)
+            assert_int_equal(sherd_wire_next_request(&in, &got[i]), 0);
+        for (size_t i = 0; i < GROUP; i++)
+            same_request(&sent[first + i], &got[i]);
+    }
+    assert_int_equal(sherd_wire_next_request(&in, &got[0]), -ENODATA);
 }
 
 static void items_round_trip(void **state)
@@ -235,15 +271,18 @@ static void nothing_is_written_without_room(void **state)
         struct sherd_request r = wire_random_request(SHERD_PING, true);
         if (is_request) r = wire_random_request(wire_kind(i), true);
         if (!is_request) a = wire_random_answer(wire_kind(i), true);
-        size_t size = is_request ? sherd_wire_request_bytes(&r) : sherd_wire_answer_bytes(&a);
+        size_t size =
+            is_request ? sherd_wire_request_bytes_max(&r) : sherd_wire_answer_bytes_max(&a);
 
         for (size_t capacity = 0; capacity <= size; capacity++) {
             uint8_t *exact = malloc(capacity + 1);
             struct sherd_writer_buffer out = {exact + 1, 0, capacity};
-            int rc =
-                is_request ? sherd_wire_put_request(&out, &r) : sherd_wire_put_answer(&out, &a);
+            struct sherd_wire_history history = {0}, empty = {0};
+            int rc = is_request ? sherd_wire_put_request(&out, &history, &r)
+                                : sherd_wire_put_answer(&out, &history, &a);
             assert_int_equal(rc, capacity == size ? 0 : -ENOBUFS);
-            assert_int_equal(out.size, capacity == size ? size : 0);
+            assert_int_equal(out.size != 0, capacity == size);
+            if (rc < 0) assert_memory_equal(&history, &empty, sizeof(empty));
             free(exact);
         }
     }
@@ -251,9 +290,25 @@ static void nothing_is_written_without_room(void **state)
 
 /* Mutations: inputs of fuzz_wire.c made of good messages and pages, then damaged. */
 
-static size_t message_input(uint8_t kind, uint8_t *out)
+/* The second record is coded against the first. */
+static struct wire_message two_records(uint8_t kind)
 {
     struct wire_message m = wire_one_record(kind);
+
+    sherd_wire_set_count(m.out.data, 2);
+    if (wire_is_request(kind)) {
+        struct sherd_request r = wire_random_request(kind, true);
+        wire_send_request(&m, &r);
+    } else {
+        struct sherd_answer a = wire_random_answer(kind, true);
+        wire_send_answer(&m, &a);
+    }
+    return m;
+}
+
+static size_t message_input(uint8_t kind, uint8_t *out)
+{
+    struct wire_message m = wire_below(2) ? two_records(kind) : wire_one_record(kind);
     uint8_t *at = out;
 
     if (m.frame_count > 4) m.frame_count = 4; /* what fuzz_wire.c takes; the others are missing */
@@ -326,6 +381,7 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(requests_round_trip, wire_start_over),
         cmocka_unit_test_setup(answers_round_trip, wire_start_over),
+        cmocka_unit_test_setup(similar_requests_round_trip, wire_start_over),
         cmocka_unit_test_setup(items_round_trip, wire_start_over),
         cmocka_unit_test_setup(no_prefix_is_a_message, wire_start_over),
         cmocka_unit_test_setup(no_prefix_is_an_item, wire_start_over),

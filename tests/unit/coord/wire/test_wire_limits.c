@@ -72,44 +72,37 @@ static struct limit {
     {"no record, yet bytes",     ANY,             4,      4, 0,                          BAD },
     {"more records than bytes",  ANY,             4,      4, 2,                          BAD },
     {"too many records",         ANY,             4,      4, SHERD_RECORDS_MAX + 1,      BAD },
-    {"kind 0",                   ANY,             R + 8,  1, 0,                          BAD },
-    {"kind kept for LOCK",       ANY,             R + 8,  1, 6,                          BAD },
-    {"kind 255",                 ANY,             R + 8,  1, 255,                        BAD },
-    {"request of kind ACK",      ANY,             R + 8,  1, SHERD_ACK,                  BAD },
-    {"answer of kind PING",      SHERD_ACK,       R + 8,  1, SHERD_PING,                 BAD },
-    {"answer of kind 255",       SHERD_ACK,       R + 8,  1, 255,                        BAD },
-    {"all request flags",        SHERD_COMMIT,    R + 9,  1, 255,                        GOOD},
-    {"all answer flags",         SHERD_ACK,       R + 9,  1, 127,                        GOOD},
-    {"answer flag 128",          SHERD_ACK,       R + 9,  1, 128,                        BAD },
-    {"slot 31",                  ANY,             R + 10, 1, 31,                         GOOD},
-    {"slot 32",                  ANY,             R + 10, 1, 32,                         BAD },
-    {"slot 32 of an answer",     SHERD_ACK,       R + 10, 1, 32,                         BAD },
-    {"form without a value",     ANY,             R + 11, 1, 1,                          BAD },
-    {"form 4",                   SHERD_PREPARE,   R + 11, 1, 6,                          BAD },
-    {"last reason",              SHERD_NACK,      R + 11, 1, SHERD_REASON_NO_CREDIT,     GOOD},
-    {"unknown reason",           SHERD_NACK,      R + 11, 1, SHERD_REASON_NO_CREDIT + 1, BAD },
-    {"largest value",            SHERD_PREPARE,   R + 52, 4, SHERD_VALUE_BYTES_MAX,      GOOD},
-    {"value too large",          SHERD_PREPARE,   R + 52, 4, SHERD_VALUE_BYTES_MAX + 1,  BAD },
-    {"empty key",                SHERD_PREPARE,   R + 61, 2, 0,                          BAD },
-    {"key beyond the frame",     SHERD_PREPARE,   R + 61, 2, 100,                        BAD },
-    {"key beyond the limit",     SHERD_PREPARE,   R + 61, 2, SHERD_KEY_BYTES_MAX + 1,    BAD },
-    {"shard beyond the frame",   SHERD_PREPARE,   R + 64, 4, 4,                          BAD },
-    {"shard without its frame",  SHERD_PREPARE,   R + 64, 4, FRAMED,                     BAD },
-    {"shard beyond the limit",   SHERD_PREPARE,   R + 64, 4, SHERD_CODED_BYTES_MAX + 1,  BAD },
-    {"last partition",           SHERD_LIST,      R + 16, 2, SHERD_PARTITIONS - 1,       GOOD},
-    {"partition 1216",           SHERD_LIST,      R + 16, 2, SHERD_PARTITIONS,           BAD },
-    {"unknown list",             SHERD_LIST,      R + 18, 1, SHERD_LIST_UPLOADS + 1,     BAD },
-    {"prefix beyond the frame",  SHERD_LIST,      R + 35, 4, 1,                          BAD },
-    {"body beyond the frame",    SHERD_HEARTBEAT, R + 12, 4, 1,                          BAD },
-    {"huge body",                SHERD_HEARTBEAT, R + 12, 4, UINT32_MAX,                 BAD },
-    {"too many entries",         SHERD_STATE,     R + 16, 1, SHERD_ENTRIES_MAX + 1,      BAD },
-    {"fewer entries than bytes", SHERD_STATE,     R + 16, 1, 0,                          BAD },
-    {"committed entry",          SHERD_STATE,     R + 17, 1, 2 | 4,                      GOOD},
-    {"shard that was shed",      SHERD_STATE,     R + 17, 1, 2 | 16,                     GOOD},
-    {"shard both shed and held", SHERD_STATE,     R + 17, 1, 2 | 8 | 16,                 BAD },
-    {"form of an entry 32",      SHERD_STATE,     R + 17, 1, 2 | 32,                     BAD },
-    {"entry's shard beyond",     SHERD_STATE,     R + 63, 4, 4,                          BAD },
-    {"answer's body beyond",     SHERD_PAGE,      R + 16, 4, 1,                          BAD },
+    {"kind 0",                   ANY,             R,      1, 0,                          BAD },
+    {"kind 255",                 ANY,             R,      1, 255,                        BAD },
+    {"request of kind ACK",      ANY,             R,      1, SHERD_ACK,                  BAD },
+    {"answer of kind PING",      SHERD_ACK,       R,      1, SHERD_PING,                 BAD },
+    {"answer of kind 255",       SHERD_ACK,       R,      1, 255,                        BAD },
+    {"all answer flags",         SHERD_ACK,       R + 2,  1, 127,                        GOOD},
+    {"answer flag 128",          SHERD_ACK,       R + 2,  1, 128,                        BAD },
+    {"slot 31",                  ANY,             R + 1,  1, 31,                         GOOD},
+    {"slot 32",                  ANY,             R + 1,  1, 32,                         BAD },
+    {"slot 32 of an answer",     SHERD_ACK,       R + 1,  1, 32,                         BAD },
+    {"key beyond the frame",     SHERD_PREPARE,   R + 3,  1, 2 * 60,                     BAD },
+    {"last partition",           SHERD_LIST,      R + 3,  2, SHERD_PARTITIONS - 1,       GOOD},
+    {"partition 1216",           SHERD_LIST,      R + 3,  2, SHERD_PARTITIONS,           BAD },
+    {"unknown list",             SHERD_LIST,      R + 5,  1, SHERD_LIST_UPLOADS + 1,     BAD },
+    {"prefix beyond the frame",  SHERD_LIST,      R + 20, 4, 1,                          BAD },
+    {"body beyond the frame",    SHERD_HEARTBEAT, R + 3,  4, 1,                          BAD },
+    {"huge body",                SHERD_HEARTBEAT, R + 3,  4, UINT32_MAX,                 BAD },
+    {"more entries than bytes",  SHERD_STATE,     R + 4,  1, 2 * 2,                      BAD },
+ /* A number of a group is twice its value, as long as that is below 64. */
+    {"form of a value 2",        SHERD_PREPARE,   R + 10, 1, 2 * 2,                      GOOD},
+    {"form of a value 6",        SHERD_PREPARE,   R + 10, 1, 2 * 6,                      BAD },
+    {"shard beyond the frame",   SHERD_PREPARE,   R + 11, 1, 2 * 4,                      BAD },
+    {"committed entry",          SHERD_STATE,     R + 9,  1, 2 * (2 | 4),                GOOD},
+    {"shard that was shed",      SHERD_STATE,     R + 9,  1, 2 * (2 | 16),               GOOD},
+    {"shard both shed and held", SHERD_STATE,     R + 9,  1, 2 * (2 | 8 | 16),           BAD },
+    {"form of an entry 32",      SHERD_STATE,     R + 9,  1, 2 * (2 | 32),               BAD },
+    {"entry's shard beyond",     SHERD_STATE,     R + 10, 1, 2 * 4,                      BAD },
+    {"answer's body beyond",     SHERD_PAGE,      R + 24, 4, 1,                          BAD },
+    {"page's unknown reason",    SHERD_PAGE,      R + 15, 1, SHERD_REASON_NO_CREDIT + 1, BAD },
+    {"page's fence",             SHERD_PAGE,      R + 16, 4, 1,                          GOOD},
+    {"page's fence, reversed",   SHERD_PAGE,      R + 20, 4, 1,                          BAD },
 };
 
 static struct wire_message plain_record(uint8_t kind)
@@ -172,47 +165,72 @@ static void a_home_is_a_partition(void **state)
     }
 }
 
-/* What the table cannot say: sizes at their limit are read, and one byte more, though it is there,
- * is not. `offset` is of the size field, of `width` bytes. */
-static void grow(struct wire_message *m, size_t offset, size_t width)
+static int read_request(const struct sherd_request *r)
 {
-    uint8_t *size = m->out.data + offset, *bytes = size + width;
+    struct wire_message m;
 
-    if (++size[0] == 0) size[1]++;
-    memmove(bytes + 1, bytes, m->out.size - offset - width);
-    m->frames[0] = (struct sherd_bytes){m->out.data, ++m->out.size};
+    wire_begin(&m, SHERD_REQUESTS, 1);
+    wire_send_request(&m, r);
+    return wire_read_all(m.frames, m.frame_count);
 }
 
+static void values_end_at_their_limits(void **state)
+{
+    const struct sherd_request plain = {
+        .kind = SHERD_PREPARE, .key = {"k", 1}
+    };
+
+    (void)state;
+    for (uint16_t over = 0; over < 2; over++) {
+        struct sherd_request r = plain;
+
+        r.meta = (struct sherd_meta){.size = SHERD_VALUE_BYTES_MAX + over};
+        assert_int_equal(read_request(&r), over ? BAD : GOOD);
+        r.meta = (struct sherd_meta){.attributes_size = SHERD_ATTRIBUTES_BYTES_MAX + over};
+        assert_int_equal(read_request(&r), over ? BAD : GOOD);
+        r = (struct sherd_request){.kind = SHERD_LIST};
+        r.body = (struct sherd_bytes){wire_pool, SHERD_KEY_BYTES_MAX + over};
+        assert_int_equal(read_request(&r), over ? BAD : GOOD);
+        r = plain;
+        r.key.size = 1U - over;
+        assert_int_equal(read_request(&r), over ? BAD : GOOD);
+    }
+}
+
+/* Sizes at their limit are read, and one byte more, though it is there, is not. The first byte of
+ * a varint has its lowest bits, and counts in twos. */
 static void sizes_end_at_their_limits(void **state)
 {
     struct sherd_request r = {
-        .kind = SHERD_LIST, .key = {wire_pool, SHERD_KEY_BYTES_MAX}
+        .kind = SHERD_READ, .key = {wire_pool, SHERD_KEY_BYTES_MAX}
     };
+    uint8_t *large = calloc(1, SHERD_CODED_BYTES_MAX + 1);
     struct wire_message m;
 
     (void)state;
-    r.body = r.key;
-    for (size_t field = 0; field < 2; field++) {
-        wire_begin(&m, SHERD_REQUESTS, 1);
-        wire_send_request(&m, &r);
-        assert_int_equal(wire_read_all(m.frames, 1), GOOD);
-        grow(&m, field == 0 ? R + 31 : R + 33 + SHERD_KEY_BYTES_MAX, field == 0 ? 2 : 4);
-        assert_int_equal(wire_read_all(m.frames, 1), BAD);
-    }
+    wire_begin(&m, SHERD_REQUESTS, 1);
+    wire_send_request(&m, &r);
+    assert_int_equal(wire_read_all(m.frames, 1), GOOD);
+    m.out.data[R + 3] += 2;
+    m.frames[0].size++;
+    assert_int_equal(wire_read_all(m.frames, 1), BAD);
 
-    uint8_t *large = calloc(1, SHERD_CODED_BYTES_MAX + 1);
-    m = plain_record(SHERD_PREPARE);
-    for (uint32_t over = 0; over < 2; over++) {
-        m.frames[0].size = R + 68;
-        m.frames[1] = (struct sherd_bytes){large, SHERD_CODED_BYTES_MAX + over};
-        sherd_bytes_put_u32(m.out.data + R + 64, SHERD_CODED_BYTES_MAX + over);
-        assert_int_equal(wire_read_all(m.frames, 2), over ? BAD : GOOD);
-    }
+    r = (struct sherd_request){
+        .kind = SHERD_PREPARE, .key = {"k", 1}
+    };
+    r.shard = (struct sherd_bytes){large, SHERD_CODED_BYTES_MAX};
+    wire_begin(&m, SHERD_REQUESTS, 1);
+    wire_send_request(&m, &r);
+    assert_int_equal(wire_read_all(m.frames, 2), GOOD);
+    m.out.data[R + 8] += 2;
+    m.frames[1].size++;
+    assert_int_equal(wire_read_all(m.frames, 2), BAD);
     free(large);
 }
 
 static void entries_end_at_their_limit(void **state)
 {
+    enum { ZERO_ENTRY_BYTES = 13 };
     struct sherd_answer a = {.kind = SHERD_STATE, .entry_count = SHERD_ENTRIES_MAX};
     struct wire_message m;
 
@@ -220,9 +238,9 @@ static void entries_end_at_their_limit(void **state)
     wire_begin(&m, SHERD_ANSWERS, 1);
     wire_send_answer(&m, &a);
     assert_int_equal(wire_read_all(m.frames, 1), GOOD);
-    memset(m.out.data + m.out.size, 0, 46); /* a thirteenth, like the others */
-    m.out.data[R + 16]++;
-    m.frames[0].size += 46;
+    memset(m.out.data + m.out.size, 0, ZERO_ENTRY_BYTES); /* one more, like the others */
+    m.out.data[R + 4] += 2;
+    m.frames[0].size += ZERO_ENTRY_BYTES;
     assert_int_equal(wire_read_all(m.frames, 1), BAD);
 }
 
@@ -303,35 +321,36 @@ static void a_version_is_said_once(void **state)
     wire_begin(&m, SHERD_REQUESTS, 1);
     wire_send_request(&m, &r);
     assert_int_equal(wire_read_all(m.frames, 1), GOOD);
-    memset(m.out.data + R + 36, 0, 20);
+    memset(m.out.data + R + 8, 0, 20);
     assert_int_equal(wire_read_all(m.frames, 1), BAD);
 }
 
 /* The format itself: what is written down in docs/formats.md, byte for byte. */
 static void bytes_are_as_documented(void **state)
 {
-    static const uint8_t
-        expected[] =
-            {
-                0x73, 0x68, 3,    1,    1, 0, 0, 0, /* magic, version, requests, one record */
-                11,   0,    0,    0,    0, 0, 0, 0, 12,   0,   0,   0, 0, 0, 0, 0, 13,
-                0,    0,    0,    0,    0, 0, 0,                                   /* session ... */
-                14,   0,    0,    0,    0, 0, 0, 0, 15,   0,   0,   0, 0, 0, 0, 0, /* map version,
-                                                                                      clock */
-                8,    7,    6,    5,    4, 3, 2, 1, 1,    2,   5,   3, /* id, PREPARE, with expect,
-                                                                          slot, version and shard */
-                9,    0,    0,    0,                                   /* epoch */
-                9,    0,    0,    0,    2, 0, 0, 0, 0,    0,   0,   0, 1, 0, 0, 0, 0,
-                0,    0,    0x80, /* ballot */
-                8,    0,    0,    0,    4, 0, 0, 0, 0,    0,   0,   0, 3, 0, 0, 0, 0,
-                0,    0,    0, /* version */
-                7,    0,    0,    0,    6, 0, 0, 0, 0,    0,   0,   0, 5, 0, 0, 0, 0,
-                0,    0,    0, /* expect */
-                0x21, 0,    0,    0,    0, 0, 0, 0, 0x22, 0,   0,   0, 0, 0, 0, 0, 3,
-                0,    0,    0,    2,                                /* meta */
-                0x44, 0x33, 0x22, 0x11,                             /* crc */
-                2,    0,    'a',  'b',  3, 0, 0, 0, 'x',  'y', 'z', /* key, shard */
-            };
+    static const uint8_t expected[] =
+        {
+            0x73, 0x68, 3,    1,    1,    0,    0,    0, /* magic, version, requests, one record */
+            11,   0,    0,    0,    0,    0,    0,    0,    12,   0,    0,    0,    0,
+            0,    0,    0,    13,   0,    0,    0,    0,    0,    0,    0, /* session ... */
+            14,   0,    0,    0,    0,    0,    0,    0,    15,   0,    0,    0,    0,
+            0,    0,    0,                                  /* map version,
+                                                               clock */
+            1,    5,    0x5f,                               /* PREPARE, slot, mask */
+            0x90, 0x1c, 0x8c, 0x14, 0x88, 0x8c, 0x90, 0x10, /* id */
+            18,   4,    4,                                  /* epoch, with expect, key size */
+            0,    'a',  'b',                                /* key */
+            0xbf, 18,   4, /* mask, and the ballot's epoch, clock and client */
+            0xfd, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1,    0x86, 8,    6,
+            0x44, 6, /* shape, size, expiry, shard size */
+            8,    0,    0,    0,    4,    0,    0,    0,    0,    0,    0,    0,    3,
+            0,    0,    0,    0,    0,    0,    0,                                  /* version */
+            0x21, 0,    0,    0,    0,    0,    0,    0,    0x44, 0x33, 0x22, 0x11, /* checksum, crc
+                                                                                     */
+            'x',  'y',  'z',                                                        /* shard */
+            7,    0,    0,    0,    6,    0,    0,    0,    0,    0,    0,    0,    5,
+            0,    0,    0,    0,    0,    0,    0, /* expect */
+        };
     struct sherd_request r = {
         .id = 0x0102030405060708,
         .kind = SHERD_PREPARE,
@@ -361,6 +380,7 @@ int main(void)
         cmocka_unit_test_setup(frames_stand_in_the_order_of_records, wire_start_over),
         cmocka_unit_test_setup(a_large_value_has_a_stamp, wire_start_over),
         cmocka_unit_test_setup(a_home_is_a_partition, wire_start_over),
+        cmocka_unit_test_setup(values_end_at_their_limits, wire_start_over),
         cmocka_unit_test_setup(sizes_end_at_their_limits, wire_start_over),
         cmocka_unit_test_setup(entries_end_at_their_limit, wire_start_over),
         cmocka_unit_test_setup(a_message_must_fit, wire_start_over),

@@ -87,7 +87,7 @@ void send_request(struct node *n, const struct sherd_request *r)
     struct sherd_envelope e = {.type = SHERD_REQUESTS, .count = 1, .session = 1, .number = 1};
 
     assert_int_equal(sherd_wire_put_envelope(&out, &e), 0);
-    assert_int_equal(sherd_wire_put_request(&out, r), 0);
+    assert_int_equal(sherd_wire_put_request(&out, &(struct sherd_wire_history){0}, r), 0);
     zmq_send(n->socket, data, out.size, ZMQ_DONTWAIT);
 }
 

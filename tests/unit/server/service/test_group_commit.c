@@ -78,7 +78,7 @@ static void send_ping(void *dealer, uint64_t number)
     struct sherd_writer_buffer out = {bytes, 0, sizeof(bytes)};
 
     assert_int_equal(sherd_wire_put_envelope(&out, &e), 0);
-    assert_int_equal(sherd_wire_put_request(&out, &ping), 0);
+    assert_int_equal(sherd_wire_put_request(&out, &(struct sherd_wire_history){0}, &ping), 0);
     assert_true(zmq_send(dealer, bytes, out.size, row->frame_bytes ? ZMQ_SNDMORE : 0) > 0);
     if (row->frame_bytes) assert_true(zmq_send(dealer, frame, row->frame_bytes, 0) > 0);
 }

@@ -62,6 +62,7 @@ static size_t exchange_as(void *socket, uint64_t session, uint64_t number, uint6
     struct sherd_writer_buffer out = {buffer, 0, sizeof(buffer)};
     struct sherd_envelope e = {
         SHERD_REQUESTS, (uint32_t)count, session, number, incarnation, 0, 0, 0};
+    struct sherd_wire_history history = {0};
     struct sherd_wire_reader in;
     struct sherd_bytes views[8];
     size_t framed = 0, got = 0;
@@ -69,7 +70,7 @@ static size_t exchange_as(void *socket, uint64_t session, uint64_t number, uint6
     close_answer();
     assert_int_equal(sherd_wire_put_envelope(&out, &e), 0);
     for (size_t i = 0; i < count; i++) {
-        assert_int_equal(sherd_wire_put_request(&out, &requests[i]), 0);
+        assert_int_equal(sherd_wire_put_request(&out, &history, &requests[i]), 0);
         framed += sherd_wire_is_framed(requests[i].shard.size);
     }
     zmq_send(socket, buffer, out.size, framed ? ZMQ_SNDMORE : 0);
