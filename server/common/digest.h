@@ -2,7 +2,11 @@
  *
  * The range begins at the hash in the request's `since`. Its body is a sherd_digest_range; without
  * one the range goes as far as one answer does, and with one no further than that. On the wire each
- * field is a `u64`. */
+ * field is a `u64`.
+ *
+ * A body of one byte asks for the summary of the whole partition (server/store/summary.h) instead.
+ * In that answer `count` is the number of unsettled keys, and `last` is below UINT64_MAX while the
+ * node has not summed up all records. It goes on when it is asked again. */
 #ifndef SHERD_SERVER_COMMON_DIGEST_H
 #define SHERD_SERVER_COMMON_DIGEST_H
 
@@ -24,6 +28,7 @@ struct sherd_digest {
 
 enum {
     SHERD_DIGEST_RANGE_BYTES = 16,
+    SHERD_DIGEST_SUMMARY_BYTES = 1,
     SHERD_DIGEST_BYTES = 32,
     SHERD_DIGEST_RECORDS = 1024, /* of a range that a node chooses: clients wait meanwhile */
 };

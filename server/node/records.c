@@ -103,6 +103,9 @@ static struct sherd_store *begin_change(struct sherd_records *records,
 
     if (sherd_partition_state_is_frozen(state)) return NULL;
     if (hot) sherd_hot_drop(hot, key);
+    /* Tested first, so that the pages of unused summaries stay unwritten. */
+    if (records->summings[key->partition].is_valid)
+        records->summings[key->partition].is_valid = false;
     if (state->outgoing != 0) sherd_dirty_add(&records->dirty[key->partition], key->hash);
     return sherd_stores_of(records->stores, key->partition);
 }

@@ -47,6 +47,13 @@ struct sherd_suspicion {
     struct sherd_last_keys keys;
 };
 
+/* The summary of a partition in memory, as far as it was made. Any change of a record voids it. */
+struct sherd_summing {
+    struct sherd_summary summary;
+    uint64_t next; /* the first hash that it lacks, unless it is whole */
+    bool is_valid, is_whole;
+};
+
 /* Set the pointers, and zero the rest. */
 struct sherd_records {
     const struct sherd_local_clock *clock;
@@ -61,6 +68,7 @@ struct sherd_records {
     struct sherd_damage damage;
     struct sherd_suspicion suspicion;
     struct sherd_dirty dirty[SHERD_PARTITIONS]; /* server/service/mirror begins and ends them */
+    struct sherd_summing summings[SHERD_PARTITIONS]; /* server/service/range_digest.c makes them */
     struct sherd_index index;
 };
 

@@ -64,8 +64,11 @@ int sherd_pass_start(struct sherd_pass *pass, const struct sherd_pass_order *ord
         pass->free_insert = &pass->inserts[i];
     }
     rc = sherd_listing_open(t->engine, &options, &pass->listing);
-    if (rc == 0) pass->state = SHERD_PASS_RUNNING;
-    return rc;
+    if (rc < 0) return rc;
+    pass->state = SHERD_PASS_RUNNING;
+    if (order->trusts_summaries)
+        sherd_agreement_seek(&pass->agreement, partition, &sealed->map->partitions[partition], t);
+    return 0;
 }
 
 void sherd_pass_reset(struct sherd_pass *pass)
@@ -561,6 +564,11 @@ bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
 
     pass->turn = t;
     pass->verified_bytes = 0;
+    switch (sherd_agreement_turn(&pass->agreement, is_current(pass, sealed) ? p : NULL, t)) {
+    case SHERD_AGREEMENT_NONE: break;
+    case SHERD_AGREEMENT_ASKING: return false;
+    case SHERD_AGREEMENT_FOUND: pass->state = SHERD_PASS_DONE; return false;
+    }
     if (!pass->ended && (pass->met_full || !is_current(pass, sealed))) end(pass, true);
     settle(pass);
     while (!pass->ended && !has_had_its_turn(pass, keys) && has_room(pass) && pull(pass, p)) {

@@ -7,7 +7,8 @@
  *           salvage that is all (coord/map/retained.h)
  * SCAN      closes older epochs: every key that is not held alike by all voters is repaired, as far
  *           as they have room
- * CATCH_UP  the same, for this node's sake: it was away, or was asked to look
+ * CATCH_UP  the same, for this node's sake: it was away, or was asked to look. It ends at once
+ *           if the summaries of all voters agree (catch_up/agreement.h)
  *
  * What is in doubt becomes a REPAIR operation, which finishes what is undecided. A pass is DONE
  * only if nothing was left in doubt, but what coord/operation/rebuild.h allows; otherwise AGAIN:
@@ -18,6 +19,7 @@
 
 #include "client/engine/listing.h"
 #include "client/value/codes.h"
+#include "server/recovery/catch_up/agreement.h"
 #include "server/recovery/sealed.h"
 #include "server/recovery/throttle.h"
 
@@ -45,6 +47,7 @@ struct sherd_pass_order {
     uint64_t since;           /* of a catch-up: only keys with an entry from this clock on */
     struct sherd_bytes after; /* only keys behind this one; copied */
     bool takes_unverified;    /* values that give no checksum are rebuilt, from any k voters */
+    bool trusts_summaries;    /* of a catch-up: it need not read what the voters agree on */
 };
 
 enum { SHERD_PASS_INSERTS_MAX = 256 };
@@ -73,6 +76,7 @@ struct sherd_pass {
     uint32_t epoch, incarnation;
     uint32_t heard; /* voters that answered every page; at the end */
 
+    struct sherd_agreement agreement;
     struct sherd_listing *listing;
     struct sherd_listed listed;
     struct sherd_round round;

@@ -510,6 +510,8 @@ static struct sherd_pass_order order_of(const struct sherd_recovery *r, enum she
         .since = kind == SHERD_PASS_CATCH_UP ? w->since : 0,
         .after = {r->bookmark_keys[index], goes_on ? b->key_size : 0},
         .takes_unverified = w->takes_unverified,
+ /* An operator who asks for a check expects the records to be read. */
+        .trusts_summaries = kind == SHERD_PASS_CATCH_UP && !w->recover,
     };
 }
 

@@ -1,5 +1,5 @@
 /* range_digest.h - sums up a range of a partition's keys in a few bytes, which anti-entropy
- * compares with those of the other voters. */
+ * compares with those of the other voters, or the whole partition for a catch-up. */
 #ifndef SHERD_SERVER_SERVICE_RANGE_DIGEST_H
 #define SHERD_SERVER_SERVICE_RANGE_DIGEST_H
 

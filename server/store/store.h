@@ -24,6 +24,7 @@
 #include "coord/base/record.h"
 #include "coord/replica/participant.h"
 #include "server/store/heat.h"
+#include "server/store/summary.h"
 
 /* What a node remembers beside its records, each note one piece of bytes (node_state.h). */
 enum sherd_store_note { SHERD_NOTE_NODE, SHERD_NOTE_MAP, SHERD_NOTES };
@@ -182,6 +183,10 @@ struct sherd_store_ops {
     /* A number that changes whenever records of the partition change other than by apply() and
      * strip(): when it is dropped, or a sync() fails. NULL in a store in memory. */
     uint64_t (*generation)(const struct sherd_store *s, uint16_t partition);
+
+    /* Gives the summary of a partition without reading its records. Returns false if the partition
+     * is damaged. NULL in a store in memory, whose writes would pay for it. */
+    bool (*summary)(const struct sherd_store *s, uint16_t partition, struct sherd_summary *out);
 
     /* The next five are for stores in memory; NULL: this one has none of them. */
 

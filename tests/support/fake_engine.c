@@ -7,6 +7,7 @@
 
 #include "coord/base/assert.h"
 #include "coord/membership/map_codec.h"
+#include "server/common/digest.h"
 
 struct sherd_engine *fake_engine_new(void)
 {
@@ -58,6 +59,9 @@ int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_
                       uint32_t timeout_ms, sherd_call_done *done, void *context)
 {
     if (node == SHERD_KEEPER ? e->keeper_gone : e->silent[node] || e->unready[node])
+        return -ENOTCONN;
+    if (request->kind == SHERD_LIST && request->what == SHERD_LIST_DIGEST &&
+        request->body.size == SHERD_DIGEST_SUMMARY_BYTES && !e->has_summaries)
         return -ENOTCONN;
     SHERD_ASSERT(e->call_count < FAKE_CALLS_MAX && done);
 

@@ -25,6 +25,7 @@ struct sherd_engine {
     bool silent[SHERD_NODES_MAX];
     bool unready[SHERD_NODES_MAX]; /* reachable, as far as is known; but nothing can be sent */
     bool keeper_gone;              /* calls to the keeper: -ENOTCONN */
+    bool has_summaries;            /* else calls for them: -ENOTCONN */
     bool doubts_keeper;
     int connect_error;
     uint64_t life, sought; /* at every endpoint; what was looked for last */

@@ -491,6 +491,15 @@ static uint64_t lmdb_generation(const struct sherd_store *s, uint16_t partition)
     return (uint64_t)m->failed_syncs << 32 | (uint32_t)m->metadata.now.parts[partition].generation;
 }
 
+static bool lmdb_summary(const struct sherd_store *s, uint16_t partition, struct sherd_summary *out)
+{
+    const struct sherd_lmdb_part *part =
+        &((const struct sherd_lmdb *)s)->metadata.now.parts[partition];
+
+    *out = part->summary;
+    return !part->damaged;
+}
+
 static int lmdb_fault(const struct sherd_store *s)
 {
     return ((const struct sherd_lmdb *)s)->env.fault;
@@ -572,6 +581,7 @@ const struct sherd_store_ops sherd_lmdb_ops = {
     .fault = lmdb_fault,
     .limit_files = lmdb_limit_files,
     .generation = lmdb_generation,
+    .summary = lmdb_summary,
     .has_undecided = lmdb_has_undecided,
     .shards = lmdb_shards,
     .stats = lmdb_stats,

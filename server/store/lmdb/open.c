@@ -90,6 +90,13 @@ static int count_shards(void *context, struct sherd_stored_name name, struct she
     return 0;
 }
 
+static bool names_segments(const struct sherd_lmdb_totals *totals)
+{
+    for (unsigned i = 0; i < totals->part_count; i++)
+        if (totals->parts[i].segment_bytes != 0) return true;
+    return false;
+}
+
 /* Finds the segments and what is live in them, and tells which partitions are not whole. */
 static int open_segments(struct sherd_lmdb_turn *t, struct sherd_store *store)
 {
@@ -98,7 +105,7 @@ static int open_segments(struct sherd_lmdb_turn *t, struct sherd_store *store)
 
     t->space->asked_us = 0;
     if (rc == 0) rc = sherd_lmdb_turn_begin(t);
-    if (rc == 0)
+    if (rc == 0 && names_segments(&t->metadata->now))
         rc = sherd_lmdb_errno(sherd_lmdb_journal_each(t->journal, count_shards, &counting));
     for (unsigned i = 0; i < t->metadata->now.part_count; i++)
         if (t->metadata->now.parts[i].damaged) store->forgotten[i / 8] |= (uint8_t)(1u << i % 8);

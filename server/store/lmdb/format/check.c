@@ -56,6 +56,7 @@ void sherd_lmdb_count(struct sherd_lmdb_totals *totals, uint16_t partition,
     struct sherd_store_stats *s = &sherd_lmdb_use_part(totals, partition)->stats;
     uint64_t by = (uint64_t)times; /* sums may wrap on the way */
 
+    sherd_summary_count(&totals->parts[partition].summary, r->key, &r->record, times);
     s->keys += by;
     s->bytes +=
         by * ((sherd_stored_bytes(r) + KEY_OVERHEAD_BYTES) * 3 / 2); /* leaves are 2/3 full */

@@ -52,6 +52,7 @@ struct sherd_lmdb_part {
     uint64_t digest;
     uint64_t segment_bytes;         /* the part of stats.bytes that is in segments */
     struct sherd_store_stats stats; /* without bytes_max */
+    struct sherd_summary summary;
 };
 
 struct sherd_lmdb_totals {

@@ -317,6 +317,17 @@ static void check_undecided(const struct sherd_store *s, const struct sherd_entr
     if (!e->committed) assert_true(s->ops->has_undecided(s, e->ballot.clock));
 }
 
+static void check_summary(const struct sherd_store *s, const struct model *m, uint16_t partition)
+{
+    struct sherd_summary kept, want = {0};
+
+    for (size_t i = 0; i < KEYS; i++)
+        if (m->keys[i].partition == partition)
+            sherd_summary_count(&want, m->keys[i].key, &m->records[i], 1);
+    assert_true(s->ops->summary(s, partition, &kept));
+    assert_memory_equal(&kept, &want, sizeof(want));
+}
+
 static void check_stats(const struct sherd_store *s, const struct model *m)
 {
     struct sherd_store_stats stats = stats_of(s), want = {0};
@@ -355,6 +366,8 @@ static void check_stats(const struct sherd_store *s, const struct model *m)
     }
     assert_int_equal(want.shards, 0);
     assert_int_equal(want.shard_bytes, 0);
+    for (size_t p = 0; s->ops->summary && p < LEN(partitions); p++)
+        check_summary(s, m, partitions[p]);
 }
 
 /* A key of the model, for sorting. */
