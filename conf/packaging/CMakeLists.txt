@@ -102,7 +102,7 @@ set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS "etcd-server (>= 3.4)") # for sherd-e
 set(CPACK_DEBIAN_SERVER_PACKAGE_SUGGESTS sherd)
 set(CPACK_DEBIAN_GATEWAY_PACKAGE_DEPENDS "${library}, ${sysusers}")
 set(CPACK_DEBIAN_GATEWAY_PACKAGE_RECOMMENDS ca-certificates) # to fetch the keys of tokens
-set(CPACK_DEBIAN_CLI_PACKAGE_DEPENDS "${library}, libcurl4, libmosquitto1") # loaded at run time
+set(CPACK_DEBIAN_CLI_PACKAGE_DEPENDS "${library}, libcurl4, libgnutls30, libmosquitto1") # loaded at run time
 set(CPACK_DEBIAN_CLI_PACKAGE_RECOMMENDS "sherd-server, sherd-gateway") # for `sherd cluster up`
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "${library}, libc6-dev | libc-dev")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_RECOMMENDS # for static linking

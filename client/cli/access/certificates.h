@@ -10,6 +10,9 @@
 
 struct cli_authority;
 
+#define CLI_NO_GNUTLS "cannot load libgnutls.so.30 to make certificates; install libgnutls30"
+
+/* Returns 0 or a negative errno, which is -ELIBACC if libgnutls.so.30 cannot be loaded. */
 int cli_authority_new(struct cli_authority **out);
 
 /* NULL is allowed. */

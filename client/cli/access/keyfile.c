@@ -1,13 +1,14 @@
 #include "client/cli/access/keyfile.h"
 
-#include <czmq.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include <zmq.h>
 
 #include "client/base/write_all.h"
 
@@ -40,15 +41,9 @@ int cli_s3_secret_make(struct sherd_user *user)
 
 int cli_secrets_make(struct cli_secrets *out)
 {
-    zcert_t *certificate;
-
-    if (!zmq_has("curve")) return -ENOTSUP; /* zcert would make keys that are all zero */
-    zsys_handler_set(NULL);                 /* czmq must leave SIGINT and SIGTERM alone */
-    certificate = zcert_new();
-    if (certificate == NULL) return -ENOMEM;
-    memcpy(out->public_key, zcert_public_key(certificate), sizeof(out->public_key));
-    memcpy(out->secret_key, zcert_secret_key(certificate), sizeof(out->secret_key));
-    zcert_destroy(&certificate);
+    if (!zmq_has("curve")) return -ENOTSUP;
+    /* ZeroMQ's CURVE keys are those of crypto_box. */
+    if (sodium_init() < 0 || crypto_box_keypair(out->public_key, out->secret_key) != 0) return -EIO;
     return cli_secret_text_make(out->password);
 }
 

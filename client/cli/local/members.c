@@ -122,6 +122,7 @@ int cli_members_kill(const struct cli *cli, const char *dir, const char *name)
 
 static int cannot_write(const struct cli *cli, const char *dir, int rc)
 {
+    if (rc == -ELIBACC) return cli_fail(cli, CLI_ENVIRONMENT, CLI_NO_GNUTLS);
     return cli_fail(cli, CLI_ENVIRONMENT, "cannot write in %s: %s", dir, strerror(-rc));
 }
 

@@ -229,6 +229,7 @@ int cli_bundle_write(const struct cli *cli, const struct sherd_conf *conf,
     rc = fill(&bundle);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (rc == 0) return 0;
+    if (rc == -ELIBACC) return cli_fail(cli, CLI_ENVIRONMENT, CLI_NO_GNUTLS);
     if (rc == -ENOTEMPTY || rc == -EWOULDBLOCK)
         return cli_fail(cli, CLI_ENVIRONMENT,
                         "%s is not empty, and may hold the keys of a cluster: choose another --out",
