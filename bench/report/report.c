@@ -86,7 +86,6 @@ static void print_head(const struct bench_series *s)
     printf(", %s; %" PRIu64 " records of %zu bytes, clients: %u with %u in flight",
            bench_wanted_names[load->wanted], load->records, load->value_size, s->work.clients,
            s->work.depth);
-    if (load->share[BENCH_SCAN] > 0) printf(", but one scan at a time");
     if (s->work.ack_quorum) printf(", writes answered at a quorum");
     if (s->work.coalesce) printf(", coalesced");
     if (s->work.target != 0) printf(", %" PRIu64 " arrive a second", s->work.target);
