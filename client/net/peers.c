@@ -154,6 +154,7 @@ int sherd_peer_add(struct sherd_peers *ps, struct sherd_peer *p, const struct sh
 
     if (p->state != SHERD_PEER_READY) return -ENOTCONN;
     if ((p->late || p->straggling) && is_beyond(p, window_bytes)) return -EAGAIN;
+    p->is_used = true;
     return queue(ps, p, r, frame);
 }
 
@@ -169,6 +170,7 @@ void sherd_peer_ping(struct sherd_peers *ps, struct sherd_peer *p)
         p->ping_count--;
     }
     p->pinged_us = ps->now_us;
+    p->is_used = false;
     p->pinged_bytes = p->sent_bytes + sherd_batch_bytes(&p->batch);
     if (queue(ps, p, &r, NULL) < 0) return;
     at = (p->ping_first + p->ping_count++) % SHERD_PINGS_MAX;
@@ -313,29 +315,67 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
     }
 }
 
+/* Whether a node refuses this side, or is taking long over a PING and is not yet known to be late.
+ * The cause may be a revoked key or a cut cable, which only shows if all nodes are asked. */
+static bool has_doubts(const struct sherd_peers *ps)
+{
+    if (sherd_peers_may_refuse(ps)) return true;
+    for (size_t i = 0; i < ps->count; i++) {
+        const struct sherd_peer *p = ps->list[i];
+
+        if (p->state == SHERD_PEER_READY && !p->late && p->ping_count > 0 &&
+            ps->polled_us - p->pings[p->ping_first].polled_us >= PING_US)
+            return true;
+    }
+    return false;
+}
+
+static void advance_rota(struct sherd_peers *ps, bool busy)
+{
+    if (ps->count == 0 || ps->now_us - ps->rota_us < (busy ? PING_US : SHERD_LATE_US)) return;
+    ps->rota_us = ps->now_us;
+    ps->rota_first = (ps->rota_first + SHERD_ROTA_PEERS) % ps->count;
+}
+
+/* Whether the peer at this place in the list can do without a PING until its turn comes. */
+static bool can_rest(const struct sherd_peers *ps, size_t place)
+{
+    const struct sherd_peer *p = ps->list[place];
+
+    if ((place + ps->count - ps->rota_first % ps->count) % ps->count < SHERD_ROTA_PEERS)
+        return false;
+    return p->state == SHERD_PEER_READY && !p->is_used && p->ping_count == 0 && !p->straggling &&
+           !p->slow && !p->overdue && !p->is_busy;
+}
+
 /* An idle node is asked too, for its clock. One that was late must answer to be trusted again. */
-static bool is_ping_due(const struct sherd_peers *ps, const struct sherd_peer *p, bool busy)
+static bool is_ping_due(const struct sherd_peers *ps, const struct sherd_peer *p, bool busy,
+                        bool rests)
 {
     bool is_greeting = p->state == SHERD_PEER_GREETING;
     bool is_rare = p->late || is_greeting || (!busy && !p->straggling);
 
     if (p->node == SHERD_NO_PEER_NODE && !is_greeting) return false;
     if (p->pinged_us < ps->stepped_us && p->clock.read_us < ps->stepped_us) return true;
-    return ps->now_us - p->pinged_us >= (is_rare ? SHERD_LATE_US : PING_US);
+    return !rests && ps->now_us - p->pinged_us >= (is_rare ? SHERD_LATE_US : PING_US);
 }
 
 void sherd_peers_tick(struct sherd_peers *ps, bool busy)
 {
+    bool asks_all;
+
     if (ps->now_us < ps->tick_us) return;
     ps->tick_us = ps->now_us + TICK_US;
     ps->round_trip_us = 0;
     ps->are_clocks_stale = true; /* other nodes may be in reach now */
     sherd_peers_judge(ps);
+    advance_rota(ps, busy);
+    asks_all = has_doubts(ps);
     for (size_t i = 0; i < ps->count; i++) {
         struct sherd_peer *p = ps->list[i];
         if (!p->late && p->least_us > ps->round_trip_us) ps->round_trip_us = p->least_us;
         send_held(ps, p);
-        if (is_ping_due(ps, p, busy)) sherd_peer_ping(ps, p);
+        if (is_ping_due(ps, p, busy, !asks_all && can_rest(ps, i))) sherd_peer_ping(ps, p);
     }
 }
 

@@ -12,6 +12,9 @@
  * on the way (the window), and whether the node is late: a PING older than a second of the time in
  * which the owner polled, or than two while other answers still come.
  *
+ * Peers that are well, and were sent nothing since their last PING, take turns: SHERD_ROTA_PEERS
+ * of them are PINGed in each period. So a large cluster costs no more PINGs than a small one.
+ *
  * Nothing here blocks but sherd_peers_wait(). Handlers are called from inside most functions; they
  * may add requests and PINGs, but neither connect nor disconnect. */
 #ifndef SHERD_CLIENT_NET_PEERS_H
@@ -30,6 +33,7 @@
 
 enum {
     SHERD_PINGS_MAX = 16, /* on the way to one node */
+    SHERD_ROTA_PEERS = 8,
     SHERD_NO_PEER_NODE = -1,
     SHERD_LATE_US = 1000000,
 };
@@ -79,6 +83,7 @@ struct sherd_peer {
     bool lacks_map;        /* has said so, in this session */
     uint64_t map_asked_us; /* it was asked to; 0: not yet */
     bool tried;            /* was READY, or an attempt failed; anew when it changed in a pause */
+    bool is_used;          /* was sent a request since its last PING */
     bool late;             /* does not answer PINGs in time */
     bool straggling;       /* missed the straggler deadline last time */
     /* Round trip of PINGs: the longest, which each later one makes a quarter less. */
@@ -123,6 +128,8 @@ struct sherd_peers {
     uint64_t last_ping_id;
     uint64_t now_us, wall_ms, polled_us; /* of this turn, the owner sets them */
     uint64_t tick_us;
+    size_t rota_first;   /* the first place in `list` whose turn it is to be PINGed */
+    uint64_t rota_us;    /* ... since then */
     uint64_t ponged_us;  /* when the newest PING left that was answered */
     bool is_back;        /* this turn follows a pause, with nothing under way; the owner sets it */
     uint64_t changed_us; /* the last such turn that found a look-up or a connection changed */

@@ -1,0 +1,1 @@
+sherd_add_test(unit rota LINKS sherd_client_core)
