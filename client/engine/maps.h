@@ -1,4 +1,7 @@
-/* maps.h - maps that several operations look at: kept until the last one lets go. One thread. */
+/* maps.h - maps that several operations look at: kept until the last one lets go.
+ *
+ * A reference belongs to one thread. The decoded map behind it takes up to 29 MB and never changes,
+ * so all references in a process that were decoded from the same bytes share it. */
 #ifndef SHERD_CLIENT_ENGINE_MAPS_H
 #define SHERD_CLIENT_ENGINE_MAPS_H
 
@@ -10,9 +13,10 @@
 
 struct sherd_map_ref {
     uint32_t holders;
-    struct sherd_map *map;  /* never changes */
-    uint64_t hash;          /* of its encoded form */
-    bool has_earlier_lives; /* some slot was given to a node before it lost its state */
+    struct sherd_map *map;           /* never changes */
+    uint64_t hash;                   /* of its encoded form */
+    bool has_earlier_lives;          /* some slot was given to a node before it lost its state */
+    struct sherd_shared_map *shared; /* owns `map` */
 };
 
 /* Decodes a map; held once for the caller. 0, -EBADMSG, -ENOMEM. */
