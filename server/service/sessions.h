@@ -1,15 +1,16 @@
 /* sessions.h - at most once: the last message number of each session (PROTOCOL 2).
  *
- * Bounded: 4096 sessions in sets of four, the one used longest ago makes room. A session that was
- * forgotten is refused, and its client begins a new one. A session belongs to the user who began
- * it, so nobody can use up the numbers or the credit of another. */
+ * Bounded: 16384 sessions in sets of 16, the one used longest ago makes room. Ids are random, so
+ * the first set overflows at about 6000 live sessions. A session that was forgotten is refused, and
+ * its client begins a new one. A session belongs to the user who began it, so nobody can use up the
+ * numbers or the credit of another. */
 #ifndef SHERD_SERVER_SERVICE_SESSIONS_H
 #define SHERD_SERVER_SERVICE_SESSIONS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { SHERD_SESSION_SETS = 1024, SHERD_SESSION_WAYS = 4 };
+enum { SHERD_SESSION_SETS = 1024, SHERD_SESSION_WAYS = 16 };
 
 struct sherd_sessions {
     uint64_t clock; /* of use, for eviction */

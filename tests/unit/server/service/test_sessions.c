@@ -9,6 +9,7 @@
 
 #include "server/node/queue.h"
 #include "server/service/sessions.h"
+#include "tests/support/random.h"
 
 /* One table: (session, number) in order, and what each must give: t take, r repeat, u unknown. */
 static void takes_each_number_once(void **state)
@@ -53,6 +54,23 @@ static void forgets_the_one_used_longest_ago(void **state)
     free(s);
 }
 
+static void keeps_the_sessions_of_thousands_of_clients(void **state)
+{
+    enum { CLIENTS = 4000 };
+    struct sherd_sessions *s = calloc(1, sizeof(*s));
+
+    (void)state;
+    assert_non_null(s);
+    for (uint64_t number = 1; number <= 2; number++) {
+        uint64_t random = 1;
+
+        for (int i = 0; i < CLIENTS; i++)
+            assert_int_equal(sherd_sessions_check(s, random_next(&random), number),
+                             SHERD_SESSION_TAKE);
+    }
+    free(s);
+}
+
 static void queue_is_bounded_and_in_order(void **state)
 {
     struct sherd_queue q = {.count_max = 1000};
@@ -81,6 +99,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(takes_each_number_once),
         cmocka_unit_test(forgets_the_one_used_longest_ago),
+        cmocka_unit_test(keeps_the_sessions_of_thousands_of_clients),
         cmocka_unit_test(queue_is_bounded_and_in_order),
     };
 
