@@ -1,10 +1,12 @@
-"""The client: single keys and scans, and the way to transactions and streams."""
+"""The client: single keys, many keys and scans, and the way to transactions and streams."""
 
 import io
 import random
 import time
 import weakref
+from collections.abc import Mapping
 
+from . import _batches
 from ._native import copy_bytes, ffi, lib, new_outcome, to_buffer, to_key, to_ms, to_string
 from ._native import to_ttl_ms, view
 from ._session import Session
@@ -107,6 +109,40 @@ class Client:
         outcome, _ = self._run(lib.SHERD_OP_DELETE, key, allowed=(lib.SHERD_FULL,))
         if outcome == lib.SHERD_FULL:  # unlike DELETE, this needs no space
             self._run(lib.SHERD_OP_REMOVE, key, allowed=(lib.SHERD_NOT_FOUND,))
+
+    def get_many(self, keys, default=None):
+        """Returns a list with what get() returns for each key. The reads are no snapshot."""
+        values = []
+        for batch in _batches.split(_batches.without_values(keys)):
+            results = _batches.run(self._session, lib.SHERD_OP_GET, batch)
+            for (key, _), (outcome, value) in zip(batch, results):
+                if outcome == lib.SHERD_NOT_FOUND:
+                    value = default
+                elif outcome != lib.SHERD_OK:  # large, or late among many; else get() raises
+                    value = self.get(ffi.buffer(key), default)
+                values.append(value)
+        return values
+
+    def set_many(self, items, *, ttl=None):
+        """Stores a mapping, or pairs of a key and a value. After an error, some may be stored."""
+        ttl_ms = to_ttl_ms(ttl)
+        for batch in _batches.split(items.items() if isinstance(items, Mapping) else items):
+            key, value = batch[0]
+            if len(value) > lib.VALUE_MAX:
+                self.set(ffi.buffer(key), ffi.buffer(value), ttl=ttl)
+            else:
+                results = _batches.run(self._session, lib.SHERD_OP_SET, batch, ttl_ms)
+                _batches.check(self._session, [outcome for outcome, _ in results])
+
+    def delete_many(self, keys):
+        """Deletes the values that there are. After an error, some may be deleted."""
+        for batch in _batches.split(_batches.without_values(keys)):
+            results = _batches.run(self._session, lib.SHERD_OP_DELETE, batch)
+            outcomes = [outcome for outcome, _ in results]
+            _batches.check(self._session, set(outcomes) - {lib.SHERD_FULL})
+            for (key, _), outcome in zip(batch, outcomes):
+                if outcome == lib.SHERD_FULL:
+                    self.delete(ffi.buffer(key))
 
     def __contains__(self, key):
         outcome, _ = self._run(lib.SHERD_OP_LOOK, key, allowed=(lib.SHERD_NOT_FOUND,))

@@ -95,6 +95,56 @@ class Keys(Case):
         self.assertEqual(next(self.db.scan(self.key)), keys[10])
 
 
+class ManyKeys(Case):
+    def test_round_trips(self):
+        items = {self.key + b"%04d" % i: b"v" * i for i in range(1100)}
+        items |= {self.key + b"large": LARGE, self.key + b"limit": LARGE[: 4 << 20]}
+        self.db.set_many(items)
+        self.assertTrue(self.db.get_many([self.key, *items], 7) == [7, *items.values()])
+        self.db.delete_many(self.db.scan(self.key))
+        self.db.delete_many([self.key])
+        self.assertEqual(self.db.get_many(items), [None] * len(items))
+        self.assertEqual(self.db.get_many([]), [])
+
+    def test_the_last_write_of_a_key_stays(self):
+        for values in (["a", "b", "c"], ["a", LARGE, "c"], [LARGE, "c"]):
+            self.db.set_many((self.key, value) for value in values)
+            self.assertEqual(self.db.get(self.key), b"c")
+
+    def test_buffers_may_be_reused(self):
+        def items():
+            buffer = bytearray(self.key + b"0")
+            for buffer[-1] in b"123":
+                yield buffer, buffer
+
+        self.db.set_many(items())
+        keys = [self.key + digit for digit in (b"1", b"2", b"3")]
+        self.assertEqual(self.db.get_many(keys), keys)
+
+    def test_expiry(self):
+        self.db.set_many({self.key: "a", self.key + b"large": LARGE}, ttl=0.0001)
+        deadline = time.monotonic() + 30
+        while list(self.db.scan(self.key)):
+            self.assertLess(time.monotonic(), deadline)
+
+    def test_one_key_is_no_list(self):
+        self.db.set("x", "kept")
+        self.assertRaises(TypeError, self.db.delete_many, "xy")
+        self.assertRaises(TypeError, self.db.get_many, b"xy")
+        self.assertRaises(ValueError, self.db.delete_many, ["x", ""])
+        self.assertEqual(self.db.get("x"), b"kept")
+        self.db.delete("x")
+
+    def test_failures(self):
+        with connect(namespace="small") as db:
+            self.assertRaises(sherd.TooBig, db.set_many, {"a": "1", "b": bytes(2000), "c": "3"})
+            self.assertEqual(db.get_many(["a", "b", "c"]), [b"1", None, b"3"])
+        with sherd.Client([os.environ["NO_SEEDS"]], timeout=0.2) as db:
+            self.assertRaises(sherd.Unavailable, db.get_many, ["a", "b"])
+            self.assertRaises(sherd.Unavailable, db.set_many, {"a": "1"})
+            self.assertRaises(sherd.Unavailable, db.delete_many, ["a"])
+
+
 class Transactions(Case):
     def test_commit_and_abort(self):
         with self.db.transaction() as t:
