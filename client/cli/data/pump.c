@@ -5,6 +5,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+enum { SMALL_BYTES = 1 << 20, SMALL_FILL_MS = 20 };
+
 void cli_pump_count(struct cli_pump *pump, int code)
 {
     pump->finished++;
@@ -69,6 +71,11 @@ static int make_key(const struct cli *cli, struct cli_pump_slot *slot)
     return cli_key(cli, slot->key, &slot->op.key);
 }
 
+static size_t bytes_of(const struct cli_pump_slot *slot)
+{
+    return slot->op.kind == SHERD_OP_GET ? SHERD_VALUE_MAX : slot->op.value.size;
+}
+
 static int start(struct cli_pump *pump, struct cli_pump_slot *slot)
 {
     int code, rc;
@@ -83,6 +90,7 @@ static int start(struct cli_pump *pump, struct cli_pump_slot *slot)
     if (rc != 0) return cli_fail_errno(pump->cli, rc);
     slot->is_busy = true;
     pump->busy++;
+    pump->busy_bytes += bytes_of(slot);
     return 0;
 }
 
@@ -101,11 +109,22 @@ static int stream(struct cli_pump *pump, struct cli_pump_slot *slot)
     return code != 0 ? code : pump->stream(pump, slot);
 }
 
+/* Writes in flight stand still while files are read, so slow files keep the depth low. */
+static bool takes_more(const struct cli_pump *pump, uint64_t files_before_ms)
+{
+    return pump->busy < CLI_PUMP_DEPTH ||
+           (pump->busy_bytes < SMALL_BYTES && pump->files_ms - files_before_ms < SMALL_FILL_MS);
+}
+
 static void fill(struct cli_pump *pump)
 {
+    uint64_t files_before_ms = pump->files_ms;
+
     for (size_t i = 0; i < LEN(pump->slots); i++) {
         struct cli_pump_slot *slot = &pump->slots[i];
         while (!slot->is_busy && pump->next < pump->files->count) {
+            if (!takes_more(pump, files_before_ms)) return;
+
             bool is_streamed = needs_stream(pump, &pump->files->items[pump->next]);
 
             /* A stream can take any time, and a write in flight would become UNCERTAIN meanwhile.
@@ -128,6 +147,7 @@ static void drain(struct cli_pump *pump)
     for (size_t i = 0; i < LEN(pump->slots); i++) {
         struct cli_pump_slot *slot = &pump->slots[i];
         if (!slot->is_done) continue;
+        pump->busy_bytes -= bytes_of(slot);
         if (slot->op.outcome != SHERD_OK) cli_bar_clear(&pump->bar);
         cli_pump_count(pump, with_file(pump->judge, slot));
         empty(slot);

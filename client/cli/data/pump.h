@@ -8,7 +8,10 @@
 
 struct cli_pump;
 
-enum { CLI_PUMP_DEPTH = 16 }; /* 64 MiB of the largest values */
+enum {
+    CLI_PUMP_DEPTH = 16,        /* 64 MiB of the largest values */
+    CLI_PUMP_SMALL_DEPTH = 256, /* for writes of small values, which then share the nodes' syncs */
+};
 
 struct cli_pump_slot {
     struct sherd_op op;
@@ -46,7 +49,8 @@ struct cli_pump {
     uint64_t files_ms; /* spent in `prepare` and `judge`, so far */
     size_t next;
     unsigned busy;
-    struct cli_pump_slot slots[CLI_PUMP_DEPTH];
+    size_t busy_bytes; /* of the busy slots; a read counts as the largest value */
+    struct cli_pump_slot slots[CLI_PUMP_SMALL_DEPTH];
 };
 
 /* Opens the session. 0, or an exit code: then there is nothing to close. */
