@@ -30,3 +30,8 @@ endif()
 add_executable(sherd_bench_balance balance/main.c balance/model.c)
 set_target_properties(sherd_bench_balance PROPERTIES OUTPUT_NAME sherd-bench-balance)
 target_link_libraries(sherd_bench_balance PRIVATE sherd_flags sherd_coord m)
+
+# The library's side of bench/features.
+add_executable(sherd_bench_library features/library.c)
+set_target_properties(sherd_bench_library PROPERTIES OUTPUT_NAME sherd-bench-library)
+target_link_libraries(sherd_bench_library PRIVATE sherd_flags sherd)

@@ -31,6 +31,7 @@ long="nginx-light python3-cffi python3-pip python3-setuptools python3-wheel pyth
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
 compare="$compare redis-tools libmemcached-tools wrk python3" # for bench/gateway.py
 compare="$compare iproute2" # for bench/performance.py
+compare="$compare openssl mosquitto python3-botocore python3-cffi python3-setuptools" # its part features
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
