@@ -97,6 +97,14 @@ for said in "the last record is not there" "6 NOT_FOUND; 5 in the warm-up"; do
 done
 expect 1 bench run -w e --value 78 --records 1000 --operations 20 --json; prints '"NOT_FOUND":'
 
+# A scan reads the values that are too large for a listing, and does without the order if it must.
+expect 0 bench load --value 20000 --records 120
+expect 0 bench run -w e --value 20000 --records 120 --operations 20 --depth 4 --verify
+expect 0 sherd ns create hashed --ordered off
+expect 0 bench load --ns hashed --records 200
+expect 0 bench run -w e --ns hashed --records 200 --operations 20 --verify
+expect 0 sherd ns drop hashed
+
 echo 'fieldlength=-1' >"$work/odd"
 expect 2 bench run -P "$work/odd"; says "odd:1: fieldlength must be a whole number from 0 to 4194304, not '-1'"
 echo 'scanlengthdistribution: zipfian' >"$work/odd"
