@@ -11,9 +11,10 @@ void sherd_page_values_fini(struct sherd_page_values *v) { free(v->bytes); }
 
 void sherd_page_values_begin(struct sherd_page_values *v, size_t count)
 {
+    size_t share = count == 0 ? 0 : SHERD_LIST_VALUES_BYTES / count;
+
     v->size = 0;
-    v->value_max =
-        count == 0 ? 0 : (uint16_t)MIN(SHERD_LIST_VALUES_BYTES / count, SHERD_LIST_VALUE_MAX);
+    v->value_max = (uint16_t)MIN(share, SHERD_LIST_VALUE_MAX);
 }
 
 static bool reserve(struct sherd_page_values *v, size_t more)
