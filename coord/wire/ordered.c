@@ -5,7 +5,11 @@
 #include "coord/map/namespace.h"
 #include "coord/wire/fields.h"
 
-enum { HOLDING_COUNT_AT = 1, NEXT_SIZE_AT = 3 };
+enum {
+    HOLDING_COUNT_AT = 1,
+    NEXT_SIZE_AT = 3,
+    HOLDING_FOLLOWS = 0x80, /* beside the slot: no other field is written */
+};
 
 /* The key of a request cannot be empty, so it names `default` by its number too. */
 static void put_namespace(uint8_t out[SHERD_KEY_PREFIX_BYTES], struct sherd_bytes prefix)
@@ -69,18 +73,36 @@ size_t sherd_ordered_common_prefix(const struct sherd_ordered_query *q, struct s
     return 0;
 }
 
-static struct sherd_ordered_holding take_holding(struct sherd_bytes_reader *in)
+/* Most partitions of a namespace have the same epoch and fence. */
+static bool follows(const struct sherd_ordered_holding *previous,
+                    const struct sherd_ordered_holding *h)
 {
-    struct sherd_ordered_holding h = {0};
+    return h->partition == previous->partition + 1 && h->epoch == previous->epoch &&
+           h->fence.confirmed == previous->fence.confirmed &&
+           h->fence.collected == previous->fence.collected;
+}
 
-    h.partition = sherd_bytes_take_u16(in);
-    h.slot = sherd_bytes_take_u8(in);
-    h.epoch = sherd_bytes_take_u32(in);
-    h.fence.confirmed = sherd_bytes_take_u32(in);
-    h.fence.collected = sherd_bytes_take_u32(in);
-    sherd_bytes_require(in, h.partition < SHERD_PARTITIONS && h.slot < SHERD_SLOTS_MAX &&
-                                h.fence.collected <= h.fence.confirmed);
-    return h;
+/* Changes the previous holding into the next. */
+static void take_holding(struct sherd_bytes_reader *in, bool is_first,
+                         struct sherd_ordered_holding *h)
+{
+    uint8_t form = sherd_bytes_take_u8(in);
+
+    if (form & HOLDING_FOLLOWS) {
+        sherd_bytes_require(in, !is_first);
+        h->partition++;
+    } else {
+        const struct sherd_ordered_holding previous = *h;
+
+        h->partition = sherd_bytes_take_u16(in);
+        h->epoch = sherd_bytes_take_u32(in);
+        h->fence.confirmed = sherd_bytes_take_u32(in);
+        h->fence.collected = sherd_bytes_take_u32(in);
+        sherd_bytes_require(in, h->fence.collected <= h->fence.confirmed &&
+                                    (is_first || !follows(&previous, h)));
+    }
+    h->slot = form & (HOLDING_FOLLOWS - 1);
+    sherd_bytes_require(in, h->partition < SHERD_PARTITIONS && h->slot < SHERD_SLOTS_MAX);
 }
 
 int sherd_ordered_page_decode(struct sherd_bytes body, struct sherd_ordered_page *out)
@@ -93,11 +115,12 @@ int sherd_ordered_page_decode(struct sherd_bytes body, struct sherd_ordered_page
     out->holding_count = sherd_bytes_take_u16(&in);
 
     size_t next_size = sherd_bytes_take_u16(&in);
+    struct sherd_ordered_holding holding = {0};
+    const uint8_t *holdings = in.at;
 
-    out->holdings =
-        (struct sherd_bytes){in.at, (size_t)out->holding_count * SHERD_ORDERED_HOLDING_BYTES};
     for (uint16_t i = 0; i < out->holding_count && !in.broken; i++)
-        take_holding(&in);
+        take_holding(&in, i == 0, &holding);
+    out->holdings = (struct sherd_bytes){holdings, (size_t)(in.at - holdings)};
     if (in.broken || next_size > sherd_bytes_left(&in) || next_size > SHERD_KEY_BYTES_MAX ||
         out->state > SHERD_ORDERED_OFF || (next_size != 0) != (out->state == SHERD_ORDERED_MORE) ||
         (out->state > SHERD_ORDERED_END && body.size != SHERD_ORDERED_HEAD_BYTES))
@@ -107,14 +130,17 @@ int sherd_ordered_page_decode(struct sherd_bytes body, struct sherd_ordered_page
     return 0;
 }
 
-struct sherd_ordered_holding sherd_ordered_page_holding(const struct sherd_ordered_page *page,
-                                                        uint16_t index)
+bool sherd_ordered_page_next_holding(const struct sherd_ordered_page *page, size_t *at,
+                                     struct sherd_ordered_holding *holding)
 {
+    if (*at >= page->holdings.size) return false;
+
     struct sherd_bytes_reader in = sherd_bytes_read(page->holdings);
 
-    SHERD_ASSERT(index < page->holding_count);
-    in.at += (size_t)index * SHERD_ORDERED_HOLDING_BYTES;
-    return take_holding(&in);
+    in.at += *at;
+    take_holding(&in, *at == 0, holding);
+    *at = page->holdings.size - sherd_bytes_left(&in);
+    return !in.broken;
 }
 
 int sherd_ordered_page_next(const struct sherd_ordered_page *page, size_t *at,
@@ -144,21 +170,25 @@ int sherd_ordered_page_begin(struct sherd_writer_buffer *out)
 }
 
 int sherd_ordered_page_put_holding(struct sherd_writer_buffer *out,
+                                   const struct sherd_ordered_holding *previous,
                                    const struct sherd_ordered_holding *holding)
 {
-    if (room(out) < SHERD_ORDERED_HOLDING_BYTES) return -ENOBUFS;
-
+    struct sherd_bytes_reader head =
+        sherd_bytes_read((struct sherd_bytes){out->data + HOLDING_COUNT_AT, sizeof(uint16_t)});
+    uint16_t count = sherd_bytes_take_u16(&head);
+    bool is_short = count != 0 && follows(previous, holding);
     uint8_t *at = out->data + out->size;
 
-    at = sherd_bytes_put_u16(at, holding->partition);
-    at = sherd_bytes_put_u8(at, holding->slot);
-    at = sherd_bytes_put_u32(at, holding->epoch);
-    at = sherd_bytes_put_u32(at, holding->fence.confirmed);
-    sherd_bytes_put_u32(at, holding->fence.collected);
-    out->size += SHERD_ORDERED_HOLDING_BYTES;
-    sherd_bytes_put_u16(
-        out->data + HOLDING_COUNT_AT,
-        (uint16_t)((out->size - SHERD_ORDERED_HEAD_BYTES) / SHERD_ORDERED_HOLDING_BYTES));
+    if (room(out) < (is_short ? 1 : SHERD_ORDERED_HOLDING_BYTES)) return -ENOBUFS;
+    at = sherd_bytes_put_u8(at, holding->slot | (is_short ? HOLDING_FOLLOWS : 0));
+    if (!is_short) {
+        at = sherd_bytes_put_u16(at, holding->partition);
+        at = sherd_bytes_put_u32(at, holding->epoch);
+        at = sherd_bytes_put_u32(at, holding->fence.confirmed);
+        at = sherd_bytes_put_u32(at, holding->fence.collected);
+    }
+    out->size = (size_t)(at - out->data);
+    sherd_bytes_put_u16(out->data + HOLDING_COUNT_AT, count + 1);
     return 0;
 }
 

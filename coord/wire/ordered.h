@@ -19,7 +19,7 @@ enum {
     SHERD_ORDERED_QUERY_BYTES_MAX = 10 + 2 * SHERD_KEY_BYTES_MAX + SHERD_ORDERED_DELIMITER_MAX,
     SHERD_ORDERED_ROOM_BYTES = SHERD_KEY_PREFIX_BYTES + SHERD_ORDERED_QUERY_BYTES_MAX,
     SHERD_ORDERED_HEAD_BYTES = 5,
-    SHERD_ORDERED_HOLDING_BYTES = 15,
+    SHERD_ORDERED_HOLDING_BYTES = 15, /* at most */
 };
 
 /* Where a page starts, relative to `from`. The numbers are wire format. */
@@ -87,8 +87,9 @@ struct sherd_ordered_page {
  * -EBADMSG. */
 int sherd_ordered_page_decode(struct sherd_bytes body, struct sherd_ordered_page *out);
 
-struct sherd_ordered_holding sherd_ordered_page_holding(const struct sherd_ordered_page *page,
-                                                        uint16_t index);
+/* `at` starts at 0, and *holding must stay as the last call left it. Returns false at the end. */
+bool sherd_ordered_page_next_holding(const struct sherd_ordered_page *page, size_t *at,
+                                     struct sherd_ordered_holding *holding);
 
 /* `at` starts at 0, and only a good item moves it. Returns 0, -ENODATA or -EBADMSG. */
 int sherd_ordered_page_next(const struct sherd_ordered_page *page, size_t *at,
@@ -97,7 +98,9 @@ int sherd_ordered_page_next(const struct sherd_ordered_page *page, size_t *at,
 /* A page is written into an empty buffer in this order: begin, holdings, items, end. Each returns
  * 0, or -ENOBUFS if it has written nothing. */
 int sherd_ordered_page_begin(struct sherd_writer_buffer *out);
+/* `previous` is the last holding that was put. It is not read for the first. */
 int sherd_ordered_page_put_holding(struct sherd_writer_buffer *out,
+                                   const struct sherd_ordered_holding *previous,
                                    const struct sherd_ordered_holding *holding);
 int sherd_ordered_page_put_item(struct sherd_writer_buffer *out, struct sherd_bytes key, bool skips,
                                 const struct sherd_entry *entries, uint8_t count);

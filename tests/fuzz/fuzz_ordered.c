@@ -28,15 +28,13 @@ static void check_page(struct sherd_bytes in, struct sherd_writer_buffer *out)
 {
     struct sherd_ordered_page page;
     struct sherd_ordered_item item;
+    struct sherd_ordered_holding holding = {0}, previous = {0};
     size_t at = 0;
 
     if (sherd_ordered_page_decode(in, &page) < 0) return;
     sherd_ordered_page_begin(out);
-    for (uint16_t i = 0; i < page.holding_count; i++) {
-        struct sherd_ordered_holding holding = sherd_ordered_page_holding(&page, i);
-
-        sherd_ordered_page_put_holding(out, &holding);
-    }
+    for (size_t i = 0; sherd_ordered_page_next_holding(&page, &i, &holding); previous = holding)
+        sherd_ordered_page_put_holding(out, &previous, &holding);
     while (sherd_ordered_page_next(&page, &at, &item) == 0)
         sherd_ordered_page_put_item(out, item.key, item.skips, item.entries, item.count);
     sherd_ordered_page_end(out, page.state, page.next);

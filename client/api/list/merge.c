@@ -45,9 +45,10 @@ static const struct sherd_partition *partition_at(const struct sherd_merge *m, u
 
 static void take_votes(struct sherd_merge *m, struct voter *v)
 {
+    struct sherd_ordered_holding h = {0};
+
     memset(v->votes, 0, m->partitions * sizeof(*v->votes));
-    for (uint16_t i = 0; i < v->source.page.holding_count; i++) {
-        struct sherd_ordered_holding h = sherd_ordered_page_holding(&v->source.page, i);
+    for (size_t at = 0; sherd_ordered_page_next_holding(&v->source.page, &at, &h);) {
         unsigned part = (unsigned)h.partition - m->first;
 
         if (part >= m->partitions || h.slot >= SHERD_SLOTS_MAX) continue;

@@ -75,6 +75,7 @@ static void go_to_start(struct walk *w, struct sherd_bytes first_key)
 static void put_holdings(struct walk *w, const struct sherd_namespace *ns)
 {
     struct sherd_listing *l = w->listing;
+    struct sherd_ordered_holding previous = {0};
 
     for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++) {
         const struct sherd_partition_state *state = &l->partitions->states[p];
@@ -85,7 +86,9 @@ static void put_holdings(struct walk *w, const struct sherd_namespace *ns)
                 SHERD_REASON_NONE ||
             sherd_metadata_awaits_durable_seal(l->metadata, p))
             continue;
-        sherd_put_bit(w->served, p, sherd_ordered_page_put_holding(&l->page, &holding) == 0);
+        if (sherd_ordered_page_put_holding(&l->page, &previous, &holding) < 0) continue;
+        sherd_put_bit(w->served, p, true);
+        previous = holding;
     }
 }
 

@@ -114,6 +114,22 @@ static void finish_work(void)
              x->sweeps[0].is_due || x->sweeps[1].is_due);
 }
 
+/* All partitions have the same epoch and fence, so each but the first takes one byte. */
+static void expect_holdings(const struct sherd_ordered_page *of)
+{
+    struct sherd_ordered_holding holding = {0};
+    size_t at = 0;
+
+    for (unsigned p = 0; p < NODE_PARTITIONS; p++) {
+        assert_true(sherd_ordered_page_next_holding(of, &at, &holding));
+        assert_int_equal(holding.partition, p);
+        assert_int_equal(holding.slot, rig->node.states[p].slot);
+        assert_int_equal(holding.epoch, rig->node.states[p].epoch);
+    }
+    assert_false(sherd_ordered_page_next_holding(of, &at, &holding));
+    assert_int_equal(at, SHERD_ORDERED_HOLDING_BYTES + NODE_PARTITIONS - 1);
+}
+
 static void pages_follow_prefix_start_and_delimiter(void **state)
 {
     static const char *const values[] = {"b/4", "a",     "b/3", "c/d/1",
@@ -140,7 +156,7 @@ static void pages_follow_prefix_start_and_delimiter(void **state)
            "b0 ");
     expect((struct sherd_ordered_query){.prefix = text("b"), .from = text("c")}, "");
     assert_int_equal(page.holding_count, NODE_PARTITIONS);
-    assert_int_equal(sherd_ordered_page_holding(&page, 1).slot, rig->node.states[1].slot);
+    expect_holdings(&page);
 
     struct sherd_store_key key = sherd_records_key(&rig->node.records, text("b/2"));
     struct sherd_record record;
