@@ -48,7 +48,7 @@ static void begin_read(struct visit *v)
 
     *read = (struct read){.visit = v};
     v->bytes_in_flight += item->size;
-    if (item->is_prefix) return;
+    if (item->is_prefix || item->has_value) return;
 
     read->op.kind = SHERD_OP_GET;
     read->op.ns = v->query.range.ns;
@@ -64,8 +64,9 @@ static enum sherd_outcome hand_out(struct visit *v, const struct sherd_list_item
 {
     const struct s3_record record = {
         .key = item->key,
-        .value = {op->result.data, op->result.size},
-        .version = op->result.version,
+        .value =
+            item->has_value ? item->value : (struct sherd_bytes){op->result.data, op->result.size},
+        .version = item->has_value ? item->version : op->result.version,
         .is_prefix = item->is_prefix,
         .is_lost = op->outcome == SHERD_LOST,
     };
@@ -131,9 +132,10 @@ int s3_records_list(struct sherd_client *client, const struct s3_records_query *
 
     if (!v) return -ENOMEM;
     *v = (struct visit){.client = client, .query = *query};
+    v->query.range.with_values = true;
     v->ring_size = MIN(query->limit, READS_MAX);
     v->ring = malloc(v->ring_size * sizeof *v->ring);
-    rc = v->ring ? sherd_list_begin(client, &query->range, &v->lister) : -ENOMEM;
+    rc = v->ring ? sherd_list_begin(client, &v->query.range, &v->lister) : -ENOMEM;
     if (rc == 0) rc = ask_for_page(v);
     if (rc != 0) visit_free(v);
     return rc;

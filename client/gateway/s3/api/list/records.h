@@ -1,7 +1,8 @@
 /* records.h - visits a range of S3's records in key order, with their values.
  *
- * The values are read with many operations in flight. A record that is deleted between the listing
- * of its key and the reading of its value is left out, and does not count against the limit. */
+ * Small values come with the listing, and the others are read with many operations in flight. A
+ * record that is deleted between the listing of its key and the reading of its value is left out,
+ * and does not count against the limit. */
 #ifndef SHERD_CLIENT_GATEWAY_S3_API_LIST_RECORDS_H
 #define SHERD_CLIENT_GATEWAY_S3_API_LIST_RECORDS_H
 
