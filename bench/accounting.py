@@ -12,16 +12,14 @@ import collections
 import contextlib
 import json
 import os
-import signal
 import statistics
-import subprocess
 import sys
-import tempfile
 import time
 from pathlib import Path
 
+import harness
+
 TARGET_PERCENT = 5
-PATIENCE_S = 300
 
 Row = collections.namedtuple("Row", "workload value ns")
 ROWS = [
@@ -34,29 +32,14 @@ ROWS = [
 NAMESPACES = {"plain": [], "ttl": ["--default-ttl", "1h"]}
 
 
-def run(*words):
-    """Returns the output of a command that must succeed."""
-    command = [str(word) for word in words]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-    if done.returncode != 0:
-        sys.exit(f"accounting.py: {' '.join(command)} failed:\n{done.stdout}{done.stderr}")
-    return done.stdout
-
-
-class Cluster:
+class Cluster(harness.Cluster):
     """A local cluster with the namespaces of the rows. `stack` stops it."""
 
     def __init__(self, stack, options, base_port):
-        self.options = options
-        self.folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="sherd-bench."))) / "c"
+        super().__init__(stack, options, "--store", options.store, "--max-memory", "2GiB", base_port=base_port)
         self.operations = 0
-        self.sherd("cluster", "up", "--store", options.store, "--base-port", base_port, "--max-memory", "2GiB")
-        stack.callback(self.sherd, "cluster", "down")
         for name, rules in NAMESPACES.items():
             self.sherd("ns", "create", name, *rules)
-
-    def sherd(self, *words):
-        return run(self.options.build / "client/cli/sherd", *words, "--dir", self.folder)
 
     def charge(self):
         self.sherd(*"accounting on --price-mib-hour 100 --price-read 1 --price-write 5".split())
@@ -66,7 +49,7 @@ class Cluster:
 
     def bench(self, row, *words):
         words += "--ns", row.ns, "--value", row.value, "--records", 100 if self.options.quick else 10000
-        result = json.loads(run(self.options.build / "bench/sherd-bench", *words, "--dir", self.folder, "--json"))
+        result = super().bench(*words)
         self.operations += sum(kind["done"] for kind in result["kinds"].values())
         return result
 
@@ -137,8 +120,7 @@ def parse_options():
 
 def main():
     options = parse_options()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # so that all is stopped
-    sys.stdout.reconfigure(line_buffering=True)
+    harness.begin()
     with contextlib.ExitStack() as stack:
         off = Cluster(stack, options, options.base_port)
         on = Cluster(stack, options, options.base_port + 20)

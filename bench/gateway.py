@@ -25,8 +25,9 @@ import tempfile
 import time
 from pathlib import Path
 
+from harness import HOST, attempt, require, run
+
 TOOLS = "redis-server redis-benchmark redis-cli memcached memcaslap wrk curl".split()
-HOST = "127.0.0.1"
 CONNECTIONS = 50
 PIPELINE = 16
 SMALL_BYTES, LARGE_BYTES = 100, 16384
@@ -36,24 +37,6 @@ COUNTER_KEY = "counter:__rand_int__"  # what redis-benchmark increments without 
 REQUESTS_OF_UPDATE = 16  # at 4+2: four READs, six PREPAREs and six COMMITs
 PATIENCE_S = 120
 MIB = 1 << 20
-
-
-def attempt(*words, **arguments):
-    command = [str(word) for word in words]
-    return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, **arguments)
-
-
-def run(*words, **arguments):
-    """Returns the output of a command that must succeed."""
-    result = attempt(*words, **arguments)
-    if result.returncode != 0:
-        sys.exit(f"gateway.py: {' '.join(result.args)} failed:\n{result.stdout}{result.stderr}")
-    return result.stdout
-
-
-def require(condition, text):
-    if not condition:
-        sys.exit(f"gateway.py: {text}")
 
 
 # ---- Processes ----

@@ -7,11 +7,12 @@ from suite.loopback import MEMORY, duration, shape
 
 REBUILT = {"1 KiB": 100000, "1 MiB": 400}
 EMPTIED = "--at", "warmup", "start-empty:3"
+TWO_DEAD = "kill 3", "kill 4"  # before the run
 # A situation, the limit of rebuilds, the workload, and the faults. 64 MiB/s is a server's default.
 SITUATIONS = [
     ("All is well", "64MiB", "read", ()),
     ("One node is stopped for 50 of every 51 ms", "64MiB", "read", ("--at", "warmup", "slow:3:50ms")),
-    ("Two nodes are dead", "64MiB", "read", ("--at", "warmup", "kill:3", "--at", "warmup", "kill:4")),
+    ("Two nodes are dead", "64MiB", "read", TWO_DEAD),
     ("All is well", "64MiB", "a", ()),
     ("A node is rebuilt, with throttling", "64MiB", "a", EMPTIED),
     ("A node is rebuilt, without throttling", "0", "a", EMPTIED),
@@ -37,7 +38,13 @@ def measure_situations(_stack, options, results):
         with contextlib.ExitStack() as stack:
             cluster = Cluster(stack, options, *MEMORY, "--recovery-rate", limit)
             cluster.bench("load", "--depth", 512, *records)
-            result = cluster.bench("run", "-w", workload, "--target", 1500, *duration(options, 5), *records, *faults)
+            words = "run", "-w", workload, "--target", 1500, *duration(options, 5), *records
+            if faults == TWO_DEAD:
+                for command in faults:
+                    cluster.sherd("cluster", *command.split())
+            else:
+                words += faults
+            result = cluster.bench(*words)
         row = {"Load": "reads" if workload == "read" else "YCSB A", "Situation": situation}
         row |= {"p50, µs": result["latency_us"]["p50"], "p99, µs": result["latency_us"]["p99"]}
         results.add("failures", row | {"Protected after, s": result["protected_s"] if faults == EMPTIED else None})

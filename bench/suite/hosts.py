@@ -7,13 +7,14 @@ because it stands for many clients.
 import collections
 import contextlib
 import json
+import statistics
 import time
 
 import network
 from harness import attempt, background, in_turn, is_wanted, needs, program, ratio, require, run, scratch, wait_for
 from suite.redis_hosts import Redis
 
-HOSTS, RATE = 6, "200mbit"
+HOSTS, MBIT_S = 6, 200
 
 # Both sides have as many operations in flight: enough to keep six links busy.
 Size = collections.namedtuple("Size", "name bytes records in_flight")
@@ -87,7 +88,7 @@ def start(stack, options):
     hosts = network.make_hosts(stack, HOSTS)
     sherd, redis = Sherd(stack, options, hosts), Redis(stack, hosts)
     for host in hosts:
-        host.limit(RATE)
+        host.limit(f"{MBIT_S}mbit")
     return sherd, redis
 
 
@@ -102,6 +103,11 @@ def on_links(hosts, side, *arguments):
     count, rate = side.run(*arguments)
     after = [host.traffic() for host in hosts]
     return rate, max(sum(b[way] - a[way] for a, b in zip(before, after)) for way in (0, 1)) / count
+
+
+def percent_of_links(runs):
+    bits_s = statistics.median(8 * rate * size for rate, size in runs)
+    return f"{100 * bits_s / (HOSTS * MBIT_S * 1e6):.0f}"
 
 
 def measure_rates(stack, options, results):
@@ -119,7 +125,7 @@ def measure_rates(stack, options, results):
             (ours, our_bytes), (theirs, their_bytes) = (map(list, zip(*side)) for side in runs)
             row = {"Operation": f"{operation} {size.name}", "sherd, ops/s": ours, "Redis, ops/s": theirs}
             row |= {"Times as fast": ratio(ours, theirs), "sherd, bytes": our_bytes, "Redis, bytes": their_bytes}
-            results.add("hosts", row)
+            results.add("hosts", row | {"Links used, %": " and ".join(map(percent_of_links, runs))})
 
 
 def measure_rebuilds(_stack, options, results):

@@ -1,7 +1,7 @@
 #!/bin/sh
 # suite.sh: the sections of the suite measure each of their rows, however slow the machine is.
 # s3_comparison.sh runs those that need MinIO.
-# shellcheck disable=SC2154 # work and out are lib.sh's
+# shellcheck disable=SC2154 # work, out and err are lib.sh's
 set -u
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
@@ -12,7 +12,7 @@ expect 2 performance --only suite.nothing; says "suite has hosts, "
 
 # A section that lacks a tool does not keep the others from running.
 expect 77 performance --only suite.s3 --only suite.hosts --minio "$work/absent"
-says "not measured: suite.s3"
+grep -q "not measured: suite.s3$" "$err" || fail "the section is not named: $(cat "$err")"
 [ ! -e "$work/results/suite.s3.json" ] || fail "a section that did not run was saved"
 
 # The links carry all that is written, and no side is faster than six links of 25 MB/s allow.
