@@ -92,7 +92,7 @@ judge() { # WHAT FIGURE LIMIT
 }
 
 judge_row() { # CODE SIZE
-    [ "$2" -gt 4096 ] || judge "bytes beside a shard" "$beside" 72
+    [ "$2" -gt 4096 ] || judge "bytes beside a shard" "$beside" 40
     [ "$1" = 4+2 ] && [ -n "$redis" ] || return 0
     [ "$2" -lt 4096 ] || judge "of Redis" "$ratio" 0.45
     [ "$2" -ne 1024 ] || judge "of Redis" "$ratio" 0.60

@@ -28,6 +28,11 @@ enum {
     IDLE_STEP_BYTES = 32 << 10, /* between two looks at the clock */
 };
 
+_Static_assert((UINT64_C(1) << SHERD_WRITER_CLOCK_BITS >> 16) %
+                       ((uint64_t)SHERD_UNDECIDED_SPAN_MS * SHERD_UNDECIDED_SPANS) ==
+                   0,
+               "the lower bits of a clock say in which span it is counted");
+
 struct memory {
     struct sherd_store store; /* first: struct sherd_store * points here */
     struct sherd_store_stats stats;
@@ -38,11 +43,11 @@ struct memory {
     uint64_t synced_us, period_end_us;
     uint64_t least_hole_bytes; /* of this period */
     uint64_t idle_hole_bytes;  /* that are still to be closed */
-    struct sherd_slabs slabs;
     struct sherd_store_spares spares;
     uint16_t table_count; /* the tables from here on have never been used */
     struct sherd_store_table tables[SHERD_PARTITIONS];
     struct sherd_store_shards shards[SHERD_PARTITIONS];
+    struct sherd_store_heap heap;
 };
 
 /* What one apply() allocates, all of it before it changes anything. */
@@ -68,13 +73,14 @@ static struct sherd_store_table *table_of(struct sherd_store *s, uint16_t partit
 static void count_decision(struct memory *m, const struct sherd_store_cell *c, int times)
 {
     uint64_t by = (uint64_t)times;
-    bool committed = (c->flags & SHERD_CELL_COMMITTED) != 0;
+    uint8_t flags = sherd_store_cell_meta_flags(c);
 
-    if (!committed) sherd_store_undecided_count(&m->undecided, c->clock, times);
-    if (committed && (c->is_expired || (c->meta_flags & SHERD_META_TOMBSTONE)))
-        m->stats.tombstones += by;
-    if (committed && sherd_store_counts_as_lost(sherd_store_cell_key(c), c->meta_flags))
-        m->stats.lost += by;
+    if (!c->is_committed) {
+        sherd_store_undecided_count(&m->undecided, c->clock_lower, times);
+        return;
+    }
+    if (c->is_expired || (flags & SHERD_META_TOMBSTONE)) m->stats.tombstones += by;
+    if (sherd_store_counts_as_lost(sherd_store_cell_key(c), flags)) m->stats.lost += by;
 }
 
 /* Every cell is counted when it comes, and when it goes. */
@@ -83,9 +89,9 @@ static void count_cell(struct memory *m, struct sherd_store_cell *c, int times)
     uint64_t by = (uint64_t)times;
 
     m->stats.bytes += by * sherd_store_cell_bytes(c);
-    if (c->flags & SHERD_CELL_BOUNDS) return;
+    if (sherd_store_cell_is_bounds(c)) return;
     count_decision(m, c, times);
-    if (c->flags & SHERD_CELL_SHARD) {
+    if (sherd_store_cell_has_shard(c)) {
         m->stats.shards += by;
         m->stats.shard_bytes += by * sherd_store_cell_shard_size(c);
     }
@@ -94,13 +100,13 @@ static void count_cell(struct memory *m, struct sherd_store_cell *c, int times)
 static void drop_cell(struct memory *m, struct sherd_store_cell *c)
 {
     count_cell(m, c, -1);
-    sherd_store_cell_free(&m->slabs, c);
+    sherd_store_cell_free(&m->heap, c);
 }
 
 /* Adds a key that has only bounds, and takes it away again (`times` -1). */
 static void count_bounds(struct memory *m, const struct sherd_store_cells *cells, int times)
 {
-    if (cells->count != 1 || !(cells->at[0]->flags & SHERD_CELL_BOUNDS)) return;
+    if (cells->count != 1 || !sherd_store_cell_is_bounds(cells->at[0])) return;
     m->stats.bounds_keys += (uint64_t)times;
     m->stats.bounds_bytes += (uint64_t)times * sherd_store_cell_bytes(cells->at[0]);
 }
@@ -134,7 +140,7 @@ static void remove_key(struct memory *m, struct sherd_store_table *t, struct she
 {
     uint64_t before = sherd_store_table_bytes(t);
 
-    drop_chain(m, slot->chain);
+    drop_chain(m, sherd_store_slot_chain(slot));
     m->stats.keys--;
     sherd_store_table_remove(t, slot);
     count_shrinking(m, t, before);
@@ -157,7 +163,7 @@ static struct sherd_store_cell *bounds_of(const struct sherd_store_cells *cells)
 {
     struct sherd_store_cell *last = cells->count > 0 ? cells->at[cells->count - 1] : NULL;
 
-    return last && (last->flags & SHERD_CELL_BOUNDS) ? last : NULL;
+    return last && sherd_store_cell_is_bounds(last) ? last : NULL;
 }
 
 static uint8_t count_entries(const struct sherd_store_cells *cells)
@@ -167,7 +173,8 @@ static uint8_t count_entries(const struct sherd_store_cells *cells)
 
 /* Only the fields in use are written: a record has room for many entries, and nearly always one of
  * them is used. */
-static void fill_record(struct sherd_store_chain chain, struct sherd_record *out)
+static void fill_record(const struct memory *m, struct sherd_store_chain chain,
+                        struct sherd_record *out)
 {
     struct sherd_store_cells cells;
     const struct sherd_store_cell *bounds;
@@ -177,14 +184,14 @@ static void fill_record(struct sherd_store_chain chain, struct sherd_record *out
     out->count = count_entries(&cells);
     SHERD_ASSERT(out->count <= SHERD_ENTRIES_MAX);
     for (uint8_t i = 0; i < out->count; i++)
-        sherd_store_cell_entry(cells.at[i], &out->entries[i]);
+        sherd_store_cell_entry(&m->heap, cells.at[i], &out->entries[i]);
     out->promised = out->refused = SHERD_BALLOT_ZERO;
     if (bounds) sherd_store_cell_bounds(bounds, &out->promised, &out->refused);
 }
 
 static struct sherd_store_chain chain_of(const struct sherd_store_slot *slot)
 {
-    return slot ? slot->chain : (struct sherd_store_chain){0};
+    return slot ? sherd_store_slot_chain(slot) : (struct sherd_store_chain){0};
 }
 
 static int memory_load(struct sherd_store *s, const struct sherd_store_key *key, bool with_shards,
@@ -193,7 +200,7 @@ static int memory_load(struct sherd_store *s, const struct sherd_store_key *key,
     const struct sherd_store_slot *slot =
         sherd_store_table_find(table_of(s, key->partition), key->hash, key->key);
 
-    fill_record(chain_of(slot), out);
+    fill_record(memory_of(s), chain_of(slot), out);
     if (with_shards) sherd_store_check_shards(s, out);
     return 0;
 }
@@ -231,14 +238,14 @@ static int allocate(struct memory *m, const struct sherd_store_key *key,
     if (change->put) {
         const struct sherd_entry *e = new_entry(record);
         SHERD_ASSERT(e);
-        out->entry = sherd_store_cell_of_entry(&m->slabs, key->partition, key->key, e, framed);
+        out->entry = sherd_store_cell_of_entry(&m->heap, key->partition, key->key, e, framed);
         if (!out->entry) return -ENOMEM;
         if (!framed && sherd_store_cell_frame(out->entry) &&
             sherd_store_cell_copy(out->entry, e->shard) < 0)
             return -ENOMEM;
     }
     if (with_bounds && !bounds_of(&cells)) {
-        out->bounds = sherd_store_cell_of_bounds(&m->slabs, key->partition, key->key);
+        out->bounds = sherd_store_cell_of_bounds(&m->heap, key->partition, key->key);
         if (!out->bounds) return -ENOMEM;
     }
     return sherd_store_chain_reserve(&m->spares, chain, (uint8_t)(record->count + with_bounds),
@@ -247,17 +254,17 @@ static int allocate(struct memory *m, const struct sherd_store_key *key,
 
 static void free_pieces(struct memory *m, struct pieces *p)
 {
-    if (p->entry) sherd_store_cell_free(&m->slabs, p->entry);
-    if (p->bounds) sherd_store_cell_free(&m->slabs, p->bounds);
+    if (p->entry) sherd_store_cell_free(&m->heap, p->entry);
+    if (p->bounds) sherd_store_cell_free(&m->heap, p->bounds);
     free(p->block);
 }
 
 static void mark_cell(struct memory *m, struct sherd_store_cell *c, bool committed, bool shown)
 {
-    if (shown) c->flags |= SHERD_CELL_SHOWN;
+    if (shown) c->is_shown = 1;
     if (!committed) return;
     count_decision(m, c, -1);
-    c->flags |= SHERD_CELL_COMMITTED;
+    c->is_committed = 1;
     count_decision(m, c, 1);
 }
 
@@ -344,7 +351,7 @@ static int apply_to_key(struct sherd_store *s, const struct sherd_store_key *key
     if (new.entry) m->grown_bytes += sherd_store_cell_bytes(new.entry);
     chain = apply_to_chain(m, chain, record, change, &new);
     if (slot) {
-        slot->chain = chain;
+        sherd_store_slot_set_chain(slot, chain);
     } else {
         sherd_store_table_insert(t, key->hash, chain);
         m->stats.keys++;
@@ -406,8 +413,8 @@ static int memory_next(struct sherd_store *s, uint16_t partition,
     if (!slot) return 0;
     key->partition = partition;
     key->hash = sherd_store_table_hash(t, slot);
-    key->key = sherd_store_cell_key(sherd_store_chain_first(slot->chain));
-    fill_record(slot->chain, out);
+    key->key = sherd_store_cell_key(sherd_store_chain_first(sherd_store_slot_chain(slot)));
+    fill_record(memory_of(s), sherd_store_slot_chain(slot), out);
     if (with_shards) sherd_store_check_shards(s, out);
     return 1;
 }
@@ -421,7 +428,7 @@ static void exchange_cell(struct memory *m, uint16_t partition, const struct she
         sherd_store_table_find(t, sherd_hash_key(t->seed, key.data, key.size), key);
 
     SHERD_ASSERT(slot);
-    slot->chain = sherd_store_chain_exchange(slot->chain, cell, by);
+    sherd_store_slot_set_chain(slot, sherd_store_chain_exchange(chain_of(slot), cell, by));
 }
 
 /* Returns the cell that has taken its place. NULL: no memory. */
@@ -431,14 +438,14 @@ static struct sherd_store_cell *strip_cell(struct memory *m, const struct sherd_
     struct sherd_store_cell *bare;
     struct sherd_entry entry;
 
-    sherd_store_cell_entry(cell, &entry);
+    sherd_store_cell_entry(&m->heap, cell, &entry);
     entry.has_shard = false;
-    bare = sherd_store_cell_of_entry(&m->slabs, key->partition, key->key, &entry, false);
+    bare = sherd_store_cell_of_entry(&m->heap, key->partition, key->key, &entry, false);
     if (!bare) return NULL;
-    bare->meta_flags = cell->meta_flags; /* with its heat */
+    bare->heat = cell->heat;
     exchange_cell(m, key->partition, cell, bare);
     count_cell(m, bare, 1);
-    if (cell->flags & SHERD_CELL_SHARD) m->shards[key->partition].count--;
+    if (sherd_store_cell_has_shard(cell)) m->shards[key->partition].count--;
     m->shards[key->partition].bytes -= sherd_store_cell_shard_size(cell);
     drop_cell(m, cell);
     return bare;
@@ -454,7 +461,7 @@ static int memory_expire(struct sherd_store *s, const struct sherd_store_key *ke
     struct memory *m = memory_of(s);
     struct sherd_store_cell *cell = handle;
 
-    if (cell->flags & SHERD_CELL_SHARD) cell = strip_cell(m, key, cell);
+    if (sherd_store_cell_has_shard(cell)) cell = strip_cell(m, key, cell);
     if (!cell) return -ENOMEM;
     count_decision(m, cell, -1);
     cell->is_expired = 1;
@@ -470,7 +477,7 @@ static void memory_drop_partition(struct sherd_store *s, uint16_t partition)
     uint64_t before = sherd_store_table_bytes(t);
 
     for (; slot; slot = sherd_store_table_walk(t, slot + 1))
-        drop_chain(m, slot->chain);
+        drop_chain(m, sherd_store_slot_chain(slot));
     m->stats.keys -= t->count;
     m->shards[partition] = (struct sherd_store_shards){0};
     sherd_store_table_fini(t);
@@ -501,12 +508,12 @@ static void move_cell(void *context, uint16_t partition, void *from, void *to)
 /* The holes that overwrites leave are filled again at once, and are not worth any copying. */
 static void find_idle_holes(struct memory *m, uint64_t now_us)
 {
-    m->least_hole_bytes = MIN(m->least_hole_bytes, m->slabs.hole_bytes);
-    m->idle_hole_bytes = MIN(m->idle_hole_bytes, m->slabs.hole_bytes);
+    m->least_hole_bytes = MIN(m->least_hole_bytes, m->heap.slabs.hole_bytes);
+    m->idle_hole_bytes = MIN(m->idle_hole_bytes, m->heap.slabs.hole_bytes);
     if (now_us < m->period_end_us) return;
     if (m->least_hole_bytes > IDLE_BYTES_MIN + m->stats.bytes / HOLES_SHARE)
         m->idle_hole_bytes = m->least_hole_bytes;
-    m->least_hole_bytes = m->slabs.hole_bytes;
+    m->least_hole_bytes = m->heap.slabs.hole_bytes;
     m->period_end_us = now_us + IDLE_PERIOD_US;
 }
 
@@ -518,10 +525,10 @@ static void close_idle_holes(struct memory *m)
 
     find_idle_holes(m, now_us);
     while (m->idle_hole_bytes > 0 && now_us < until_us) {
-        uint64_t before = m->slabs.hole_bytes;
+        uint64_t before = m->heap.slabs.hole_bytes;
 
-        sherd_slabs_compact(&m->slabs, IDLE_STEP_BYTES, move_cell, m);
-        m->idle_hole_bytes -= MIN(m->idle_hole_bytes, before - m->slabs.hole_bytes);
+        sherd_slabs_compact(&m->heap.slabs, IDLE_STEP_BYTES, move_cell, m);
+        m->idle_hole_bytes -= MIN(m->idle_hole_bytes, before - m->heap.slabs.hole_bytes);
         now_us = sherd_clock_now_us();
     }
     m->synced_us = now_us;
@@ -532,8 +539,8 @@ static int memory_sync(struct sherd_store *s)
 {
     struct memory *m = memory_of(s);
 
-    if (m->slabs.hole_bytes > m->stats.bytes_max / HOLES_SHARE)
-        sherd_slabs_compact(&m->slabs, COMPACTED_BYTES + m->grown_bytes, move_cell, m);
+    if (m->heap.slabs.hole_bytes > m->stats.bytes_max / HOLES_SHARE)
+        sherd_slabs_compact(&m->heap.slabs, COMPACTED_BYTES + m->grown_bytes, move_cell, m);
     m->grown_bytes = 0;
     close_idle_holes(m);
     return 0;
@@ -573,15 +580,14 @@ static enum sherd_heat memory_heat(const void *handle)
 {
     const struct sherd_store_cell *c = handle;
 
-    return (enum sherd_heat)(c->meta_flags >> SHERD_CELL_HEAT_SHIFT);
+    return (enum sherd_heat)c->heat;
 }
 
 static void memory_set_heat(void *handle, enum sherd_heat heat)
 {
     struct sherd_store_cell *c = handle;
 
-    c->meta_flags = (uint8_t)((c->meta_flags & SHERD_CELL_META_FLAGS) |
-                              (unsigned)heat << SHERD_CELL_HEAT_SHIFT);
+    c->heat = (unsigned)heat & SHERD_HEAT_HOT;
 }
 
 static void memory_stats(const struct sherd_store *s, struct sherd_store_stats *out)
@@ -589,7 +595,7 @@ static void memory_stats(const struct sherd_store *s, struct sherd_store_stats *
     const struct memory *m = (const struct memory *)s;
 
     *out = m->stats;
-    out->hole_bytes = m->slabs.hole_bytes;
+    out->hole_bytes = m->heap.slabs.hole_bytes;
     out->undecided = m->undecided.entries;
     out->bounds_bytes += out->bounds_keys * (m->tables_bytes / (out->keys + 1));
 }
@@ -600,7 +606,7 @@ static void memory_close(struct sherd_store *s)
     for (unsigned p = 0; p < memory_of(s)->table_count; p++)
         memory_drop_partition(s, (uint16_t)p);
     sherd_store_spares_fini(&memory_of(s)->spares);
-    sherd_slabs_fini(&memory_of(s)->slabs);
+    sherd_slabs_fini(&memory_of(s)->heap.slabs);
     free(memory_of(s));
 }
 
@@ -634,9 +640,14 @@ int sherd_store_memory_open(uint64_t bytes_max, struct sherd_store **out)
     struct memory *m = sherd_sparse_alloc(sizeof(*m));
 
     if (!m) return -ENOMEM;
+    if (!sherd_store_slot_can_hold(m)) {
+        free(m);
+        return -ENOTSUP;
+    }
     m->store.ops = &memory_ops;
     memory_limit(&m->store, bytes_max, 0);
-    /* The places of other namespaces take memory only once they are used, and little then. */
+    /* The places of other namespaces take memory only once they are used, and little then. So do
+     * the size classes and the writers. */
     m->stats.bytes = offsetof(struct memory, tables) +
                      SHERD_DEFAULT_PARTITIONS * (sizeof(m->tables[0]) + sizeof(m->shards[0]));
     *out = &m->store;

@@ -34,9 +34,14 @@ static uint32_t home_of(uint32_t hash_upper, uint32_t capacity)
 
 static uint32_t upper_half(uint64_t hash) { return (uint32_t)(hash >> 32); }
 
-static struct sherd_bytes key_of(const struct sherd_store_slot *slot)
+static bool is_used(const struct sherd_store_slot *slot)
 {
-    return sherd_store_cell_key(sherd_store_chain_first(slot->chain));
+    return (slot->chain_lower | slot->chain_upper) != 0;
+}
+
+static inline struct sherd_bytes key_of(const struct sherd_store_slot *slot)
+{
+    return sherd_store_cell_key(sherd_store_chain_first(sherd_store_slot_chain(slot)));
 }
 
 static int compare(const struct sherd_store_table *t, const struct sherd_store_slot *slot,
@@ -56,7 +61,7 @@ static int compare(const struct sherd_store_table *t, const struct sherd_store_s
 /* From the home of `upper` on, this holds up to some slot and for none behind it. */
 static bool is_below(const struct sherd_store_table *t, uint32_t i, uint32_t upper)
 {
-    return i < t->length && t->slots[i].chain.at && t->slots[i].hash_upper < upper;
+    return i < t->length && is_used(&t->slots[i]) && t->slots[i].hash_upper < upper;
 }
 
 /* The first slot from `i` on that is not below: by exponential search (Bentley and Yao, 1976). */
@@ -87,7 +92,7 @@ static uint32_t lower_bound(const struct sherd_store_table *t, uint64_t hash,
 {
     uint32_t i = lower_bound_of(t, upper_half(hash));
 
-    while (i < t->length && t->slots[i].chain.at && compare(t, &t->slots[i], hash, key) < 0)
+    while (i < t->length && is_used(&t->slots[i]) && compare(t, &t->slots[i], hash, key) < 0)
         i++;
     return i;
 }
@@ -107,7 +112,7 @@ struct sherd_store_slot *sherd_store_table_find(const struct sherd_store_table *
 
     for (uint32_t i = lower_bound_of(t, upper); i < t->length; i++) {
         struct sherd_store_slot *slot = &t->slots[i];
-        if (!slot->chain.at || slot->hash_upper != upper) break;
+        if (!is_used(slot) || slot->hash_upper != upper) break;
         if (sherd_store_compare_keys(key_of(slot), key) == 0) return slot;
     }
     return NULL;
@@ -122,11 +127,13 @@ void sherd_store_table_fetch_slot(const struct sherd_store_table *t, uint64_t ha
 void sherd_store_table_fetch_cell(const struct sherd_store_table *t, uint64_t hash)
 {
     uint32_t i = lower_bound_of(t, upper_half(hash));
+    struct sherd_store_chain chain;
     const struct sherd_store_block *block;
 
-    if (i == t->length || !t->slots[i].chain.at) return;
-    block = sherd_store_chain_block(t->slots[i].chain);
-    if (!block) sherd_prefetch(t->slots[i].chain.at, FETCHED_BYTES);
+    if (i == t->length || !is_used(&t->slots[i])) return;
+    chain = sherd_store_slot_chain(&t->slots[i]);
+    block = sherd_store_chain_block(chain);
+    if (!block) sherd_prefetch(chain.at, FETCHED_BYTES);
     for (uint8_t cell = 0; block && cell < block->count; cell++)
         sherd_prefetch(block->cells[cell], HEAD_BYTES);
 }
@@ -135,7 +142,7 @@ struct sherd_store_slot *sherd_store_table_walk(const struct sherd_store_table *
                                                 struct sherd_store_slot *slot)
 {
     for (; t->count > 0 && slot < t->slots + t->length; slot++)
-        if (slot->chain.at) return slot;
+        if (is_used(slot)) return slot;
     return NULL;
 }
 
@@ -148,7 +155,7 @@ struct sherd_store_slot *sherd_store_table_after(const struct sherd_store_table 
     slot = sherd_store_table_walk(t, t->slots + lower_bound(t, hash, key));
     if (slot && compare(t, slot, hash, key) == 0) slot = sherd_store_table_walk(t, slot + 1);
     if (slot && t->slots + t->length - slot > WALK_AHEAD)
-        sherd_prefetch(slot[WALK_AHEAD].chain.at, FETCHED_BYTES);
+        sherd_prefetch(sherd_store_slot_chain(&slot[WALK_AHEAD]).at, FETCHED_BYTES);
     return slot;
 }
 
@@ -159,7 +166,7 @@ static uint32_t lay_out(const struct sherd_store_table *t, uint32_t capacity,
     uint32_t end = 0;
 
     for (uint32_t i = 0; i < t->length; i++) {
-        if (!t->slots[i].chain.at) continue;
+        if (!is_used(&t->slots[i])) continue;
         uint32_t home = home_of(t->slots[i].hash_upper, capacity);
         if (home > end) end = home;
         if (to) to[end] = t->slots[i];
@@ -194,7 +201,7 @@ int sherd_store_table_reserve(struct sherd_store_table *t, uint64_t seed)
         if (t->capacity > CAPACITY_MAX) return -ENOMEM;
         return resize(t, t->capacity + (more < GROW_MIN ? GROW_MIN : more));
     }
-    if (t->slots[t->length - 1].chain.at) return resize(t, t->capacity); /* the slack is used up */
+    if (is_used(&t->slots[t->length - 1])) return resize(t, t->capacity); /* the slack is used up */
     return 0;
 }
 
@@ -204,11 +211,12 @@ void sherd_store_table_insert(struct sherd_store_table *t, uint64_t hash,
     uint32_t at = lower_bound(t, hash, sherd_store_cell_key(sherd_store_chain_first(chain)));
     uint32_t end = at;
 
-    while (end < t->length && t->slots[end].chain.at)
+    while (end < t->length && is_used(&t->slots[end]))
         end++;
     SHERD_ASSERT(end < t->length);
     memmove(&t->slots[at + 1], &t->slots[at], (end - at) * sizeof(t->slots[0]));
-    t->slots[at] = (struct sherd_store_slot){upper_half(hash), chain};
+    t->slots[at].hash_upper = upper_half(hash);
+    sherd_store_slot_set_chain(&t->slots[at], chain);
     t->count++;
 }
 
@@ -217,7 +225,7 @@ void sherd_store_table_remove(struct sherd_store_table *t, struct sherd_store_sl
     uint32_t at = (uint32_t)(slot - t->slots);
     uint32_t end = at + 1;
 
-    while (end < t->length && t->slots[end].chain.at &&
+    while (end < t->length && is_used(&t->slots[end]) &&
            home_of(t->slots[end].hash_upper, t->capacity) < end)
         end++;
     memmove(&t->slots[at], &t->slots[at + 1], (end - at - 1) * sizeof(t->slots[0]));

@@ -11,18 +11,44 @@
  * for where two upper halves are equal.
  *
  * The table is at most fifteen sixteenths full and grows by an eighth, all at once. That
- * copies 12 bytes a key of one partition, a 256th of `default`, a 64th of another namespace: the
+ * copies 10 bytes a key of one partition, a 256th of `default`, a 64th of another namespace: the
  * longest pause that the index causes, about a millisecond per 100 000 keys of the partition. */
 #ifndef SHERD_SERVER_STORE_MEMORY_TABLE_H
 #define SHERD_SERVER_STORE_MEMORY_TABLE_H
 
+#include "coord/base/assert.h"
 #include "server/store/memory/chain.h"
 
 /* Packed: there is one for every key, and more. */
 struct sherd_store_slot {
     uint32_t hash_upper;
-    struct sherd_store_chain chain; /* the key's cells; empty: so is the slot */
-} __attribute__((packed, aligned(4)));
+    uint32_t chain_lower; /* the address of the key's cells; 0: the slot is empty */
+    uint16_t chain_upper;
+} __attribute__((packed, aligned(2)));
+
+/* Linux gives a process no address beyond 48 bits unless it asks for one, or has pointers tagged.
+ */
+static inline bool sherd_store_slot_can_hold(const void *address)
+{
+    return (uint64_t)(uintptr_t)address >> 48 == 0;
+}
+
+static inline struct sherd_store_chain sherd_store_slot_chain(const struct sherd_store_slot *slot)
+{
+    uint64_t address = (uint64_t)slot->chain_upper << 32 | slot->chain_lower;
+
+    return (struct sherd_store_chain){(void *)(uintptr_t)address};
+}
+
+static inline void sherd_store_slot_set_chain(struct sherd_store_slot *slot,
+                                              struct sherd_store_chain chain)
+{
+    uint64_t address = (uintptr_t)chain.at;
+
+    SHERD_ASSERT(sherd_store_slot_can_hold(chain.at));
+    slot->chain_lower = (uint32_t)address;
+    slot->chain_upper = (uint16_t)(address >> 32);
+}
 
 /* All zero is an empty table. */
 struct sherd_store_table {

@@ -171,9 +171,10 @@ static double cost_of(size_t key_size, size_t shard_size)
     r.entries[0] = (struct sherd_entry){
         .ballot = {9,  9, 9},
         .version = {9,  9,   9},
+        .meta = {.size = 4 * (uint32_t)shard_size - 1},
         .committed = true,
         .has_shard = true,
-        .shard = {shard, shard_size}
+        .shard = {shard,  shard_size}
     };
     for (uint32_t i = 1; i <= count; i++) {
         uint64_t hash = i * UINT64_C(0x9e3779b97f4a7c15);
@@ -191,19 +192,18 @@ static double cost_of(size_t key_size, size_t shard_size)
 }
 
 /* What the allocator rounds up depends on the sizes; all that there can be are here. */
-static void costs_at_most_72_bytes_a_shard(void **state)
+static void costs_at_most_40_bytes_a_shard(void **state)
 {
-    double sum = 0, cost;
+    double cost;
 
     (void)state;
     for (size_t key_size = 16; key_size < 32; key_size++) {
         cost = cost_of(key_size, 256);
         print_message("key of %zu bytes: %.1f bytes beside it and its shard\n", key_size, cost);
-        sum += cost;
+        assert_true(cost <= 40);
     }
-    assert_true(sum / 16 <= 72);
-    assert_true(cost_of(24, 4) <= 72); /* a small value at 4+2 */
-    assert_true(cost_of(24, 256) <= 72);
+    assert_true(cost_of(24, 4) <= 40); /* a small value at 4+2 */
+    assert_true(cost_of(24, 256) <= 40);
 }
 
 /* Room is kept for the largest table to double, but only as long as it is there. */
@@ -270,7 +270,7 @@ int main(void)
         cmocka_unit_test(only_so_many_blocks_of_two_cells_are_kept),
         cmocka_unit_test(a_table_that_has_gone_keeps_no_room),
         cmocka_unit_test(open_without_memory),
-        cmocka_unit_test(costs_at_most_72_bytes_a_shard),
+        cmocka_unit_test(costs_at_most_40_bytes_a_shard),
     };
 
     for (size_t i = 0; i < LEN(rows); i++)

@@ -77,7 +77,8 @@ static void a_tenth_that_stays_takes_a_tenth(void **state)
 
 static void pieces_of_all_sizes_keep_their_bytes(void **state)
 {
-    static const size_t sizes[] = {16, 30, 31, 32, 33, 1000, SHERD_SLABS_SIZE_MAX};
+    static const size_t sizes[] = {
+        16, 27, 30, 31, 32, 33, 36, 1000, SHERD_SLABS_SIZE_MAX - 5, SHERD_SLABS_SIZE_MAX};
     unsigned seed = 1;
 
     (void)state;
@@ -89,10 +90,29 @@ static void pieces_of_all_sizes_keep_their_bytes(void **state)
     }
 }
 
+static void a_piece_takes_a_slightly_larger_hole(void **state)
+{
+    (void)state;
+    make(0, 106);
+
+    const uint8_t *hole = pieces[0].at;
+
+    drop(0);
+    make(1, 98);
+    make(2, 108);
+    assert_int_equal(slabs.hole_bytes, 108);
+    make(3, 99);
+    assert_ptr_equal(pieces[3].at, hole);
+    assert_int_equal(sherd_slabs_bytes(hole, 99), 108);
+    drop(3);
+    assert_int_equal(slabs.hole_bytes, 108);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_tenth_that_stays_takes_a_tenth, drop_all),
+        cmocka_unit_test_teardown(a_piece_takes_a_slightly_larger_hole, drop_all),
         cmocka_unit_test_teardown(pieces_of_all_sizes_keep_their_bytes, drop_all),
     };
 

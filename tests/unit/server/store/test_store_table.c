@@ -71,10 +71,10 @@ static struct sherd_bytes key_of(const uint32_t *i) { return (struct sherd_bytes
 
 static struct sherd_store_cell *cell_of(const struct sherd_store_slot *slot)
 {
-    return sherd_store_chain_first(slot->chain);
+    return sherd_store_chain_first(sherd_store_slot_chain(slot));
 }
 
-static struct sherd_slabs slabs;
+static struct sherd_store_heap heap;
 
 static void insert(struct sherd_store_table *t, const struct row *row, uint32_t i)
 {
@@ -82,7 +82,7 @@ static void insert(struct sherd_store_table *t, const struct row *row, uint32_t 
         .ballot = {1, 1, 1},
           .version = {1, 1, 1}
     };
-    struct sherd_store_cell *c = sherd_store_cell_of_entry(&slabs, 0, key_of(&i), &e, false);
+    struct sherd_store_cell *c = sherd_store_cell_of_entry(&heap, 0, key_of(&i), &e, false);
 
     assert_non_null(c);
     assert_null(sherd_store_table_find(t, row->hash(i), key_of(&i)));
@@ -95,7 +95,7 @@ static void take_out(struct sherd_store_table *t, const struct row *row, uint32_
     struct sherd_store_slot *slot = sherd_store_table_find(t, row->hash(i), key_of(&i));
 
     assert_non_null(slot);
-    sherd_store_cell_free(&slabs, cell_of(slot));
+    sherd_store_cell_free(&heap, cell_of(slot));
     sherd_store_table_remove(t, slot);
     assert_null(sherd_store_table_find(t, row->hash(i), key_of(&i)));
 }

@@ -1,6 +1,7 @@
 sherd_add_test(unit store_memory LABELS release
   LINKS sherd_server_core -Wl,--wrap=malloc,--wrap=calloc)
 sherd_add_test(unit store_table LINKS sherd_server_core -Wl,--wrap=sherd_hash_key)
+sherd_add_test(unit store_cell LINKS sherd_server_core)
 sherd_add_test(unit store_slabs LINKS sherd_server_core)
 sherd_add_test(unit store TIMEOUT 300 LINKS sherd_store_model -Wl,--wrap=sherd_hash_key)
 sherd_add_test(unit store_lmdb TIMEOUT 300 LINKS sherd_lmdb_fixture sherd_store_model)
