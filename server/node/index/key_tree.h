@@ -1,7 +1,8 @@
 /* key_tree.h - a set of keys in memory, in the order of their bytes.
  *
- * The keys are packed into leaves of about 4 KiB, so each takes two bytes beside its own, and the
- * unused part of its leaf. All zero is an empty set. */
+ * The keys are packed into leaves of about 4 KiB. A leaf keeps what all its keys begin with only
+ * once, so a key takes the rest of its bytes, two more, and its share of the unused space. All zero
+ * is an empty set. */
 #ifndef SHERD_SERVER_NODE_INDEX_KEY_TREE_H
 #define SHERD_SERVER_NODE_INDEX_KEY_TREE_H
 
@@ -39,7 +40,8 @@ struct sherd_key_tree {
     RB_HEAD(sherd_key_leaves, sherd_key_leaf) leaves;
     LIST_HEAD(, sherd_key_block) blocks; /* that have a free leaf */
     uint64_t count;
-    uint64_t bytes; /* of its leaves */
+    uint64_t bytes;                  /* of its leaves */
+    struct sherd_key_position found; /* by the last search */
 };
 
 /* The key may be there already. Returns 0 or -ENOMEM. */
@@ -47,7 +49,7 @@ int sherd_key_tree_add(struct sherd_key_tree *t, struct sherd_bytes key);
 
 void sherd_key_tree_remove(struct sherd_key_tree *t, struct sherd_bytes key);
 
-/* Finds the first key that is not below `from`. The view lasts until the set changes. */
+/* Finds the first key that is not below `from`. The view lasts until the next search. */
 bool sherd_key_tree_seek(struct sherd_key_tree *t, struct sherd_bytes from,
                          struct sherd_bytes *out);
 

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -122,7 +123,7 @@ static void a_tree_shrinks_with_its_keys(void **state)
     (void)state;
     for (uint64_t i = 0; i < COUNT; i++)
         assert_int_equal(sherd_key_tree_add(&tree, (struct sherd_bytes){&i, sizeof(i)}), 0);
-    assert_in_range(tree.bytes, 10 * COUNT, 21 * COUNT);
+    assert_in_range(tree.bytes, 8 * COUNT, 14 * COUNT);
     for (uint64_t i = 0; i < COUNT; i++)
         if (i % 21 != 0) sherd_key_tree_remove(&tree, (struct sherd_bytes){&i, sizeof(i)});
     assert_int_equal(tree.count, COUNT / 21 + 1);
@@ -130,11 +131,73 @@ static void a_tree_shrinks_with_its_keys(void **state)
     sherd_key_tree_clear(&tree);
 }
 
+enum { NUMBERED = 6000, STRIDE = 2731 /* has no factor in common with it */ };
+
+/* They ascend with their numbers, in groups whose prefixes differ in length. */
+static struct sherd_bytes numbered_key(unsigned number, unsigned group_size, char *text)
+{
+    unsigned group = number / group_size;
+    int size = sprintf(text, "%04u/%0*u", group, group % 4 == 3 ? 900 : 19, number);
+
+    return (struct sherd_bytes){text, (size_t)size};
+}
+
+static void check_numbered(struct sherd_key_tree *tree, unsigned group_size, unsigned every)
+{
+    struct sherd_key_position at = {0};
+    struct sherd_bytes found;
+    char text[SHERD_KEY_BYTES_MAX];
+
+    for (unsigned i = 0; i < NUMBERED; i += every) {
+        assert_true(sherd_key_tree_seek(tree, sherd_key_position_view(&at), &found));
+        assert_int_equal(sherd_store_compare_keys(found, numbered_key(i, group_size, text)), 0);
+        sherd_key_position_set(&at, found);
+        sherd_key_position_pass(&at);
+    }
+    assert_false(sherd_key_tree_seek(tree, sherd_key_position_view(&at), &found));
+}
+
+/* Returns the bytes for each key of the full tree. */
+static uint64_t fill_and_thin_out(unsigned group_size, unsigned stride)
+{
+    struct sherd_key_tree tree = {0};
+    char text[SHERD_KEY_BYTES_MAX];
+
+    for (unsigned i = 0; i < NUMBERED; i++)
+        assert_int_equal(
+            sherd_key_tree_add(&tree, numbered_key(i * stride % NUMBERED, group_size, text)), 0);
+    check_numbered(&tree, group_size, 1);
+
+    uint64_t bytes = tree.bytes / NUMBERED;
+
+    for (unsigned i = 0; i < NUMBERED; i++) {
+        unsigned number = i * stride % NUMBERED;
+
+        if (number % 7 != 0) sherd_key_tree_remove(&tree, numbered_key(number, group_size, text));
+    }
+    check_numbered(&tree, group_size, 7);
+    sherd_key_tree_clear(&tree);
+    return bytes;
+}
+
+static void a_common_prefix_is_kept_once_in_any_order(void **state)
+{
+    static const unsigned strides[] = {1, NUMBERED - 1, STRIDE};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(strides) / sizeof(*strides); i++) {
+        assert_in_range(fill_and_thin_out(NUMBERED, strides[i]), 3, 9); /* of 24 */
+        assert_in_range(fill_and_thin_out(500, strides[i]), 3, 60);     /* of 244 on average */
+        assert_in_range(fill_and_thin_out(3, strides[i]), 3, 2 * 246);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(both_sets_find_what_an_array_finds),
         cmocka_unit_test(a_tree_shrinks_with_its_keys),
+        cmocka_unit_test(a_common_prefix_is_kept_once_in_any_order),
     };
 
     return cmocka_run_group_tests(tests, make_keys, NULL);
