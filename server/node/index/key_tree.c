@@ -370,6 +370,7 @@ static int add_first(struct sherd_key_tree *t, struct sherd_bytes key)
 
 int sherd_key_tree_add(struct sherd_key_tree *t, struct sherd_bytes key)
 {
+    t->found_leaf = NULL;
     if (t->count == 0) return add_first(t, key);
     for (bool is_first_try = true;; is_first_try = false) {
         struct sherd_key_leaf *leaf = leaf_for(t, key);
@@ -409,6 +410,7 @@ void sherd_key_tree_remove(struct sherd_key_tree *t, struct sherd_bytes key)
     struct place place = place_in(leaf, key);
 
     if (!place.is_equal) return;
+    t->found_leaf = NULL;
     cut_key(leaf, place.index);
     t->count--;
     if (leaf->count == 0)
@@ -418,19 +420,30 @@ void sherd_key_tree_remove(struct sherd_key_tree *t, struct sherd_bytes key)
         merge(t, RB_PREV(sherd_key_leaves, &t->leaves, leaf), leaf);
 }
 
+/* True if `from` is the first place behind the key that was found last. */
+static bool follows_found(const struct sherd_key_tree *t, struct sherd_bytes from)
+{
+    return t->found_leaf && from.size == t->found.size + 1 &&
+           ((const uint8_t *)from.data)[t->found.size] == 0 &&
+           memcmp(from.data, t->found.bytes, t->found.size) == 0;
+}
+
 bool sherd_key_tree_seek(struct sherd_key_tree *t, struct sherd_bytes from, struct sherd_bytes *out)
 {
-    struct sherd_key_leaf *leaf = leaf_for(t, from);
+    bool is_next = follows_found(t, from);
+    struct sherd_key_leaf *leaf = is_next ? t->found_leaf : leaf_for(t, from);
 
     if (!leaf) return false;
 
-    size_t index = place_in(leaf, from).index;
+    size_t index = is_next ? t->found_index + 1 : place_in(leaf, from).index;
 
     if (index == leaf->count) {
         leaf = RB_NEXT(sherd_key_leaves, &t->leaves, leaf);
         index = 0;
     }
     if (!leaf) return false;
+    t->found_leaf = leaf;
+    t->found_index = index;
     copy_key(leaf, index, &t->found);
     *out = sherd_key_position_view(&t->found);
     return true;
@@ -441,4 +454,5 @@ void sherd_key_tree_clear(struct sherd_key_tree *t)
     while (!RB_EMPTY(&t->leaves))
         drop_leaf(t, RB_ROOT(&t->leaves));
     t->count = 0;
+    t->found_leaf = NULL;
 }

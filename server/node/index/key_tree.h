@@ -40,8 +40,12 @@ struct sherd_key_tree {
     RB_HEAD(sherd_key_leaves, sherd_key_leaf) leaves;
     LIST_HEAD(, sherd_key_block) blocks; /* that have a free leaf */
     uint64_t count;
-    uint64_t bytes;                  /* of its leaves */
-    struct sherd_key_position found; /* by the last search */
+    uint64_t bytes; /* of its leaves */
+
+    /* The key that the last search found, and where. A listing goes on from there. */
+    struct sherd_key_leaf *found_leaf; /* NULL: none, or the set has changed since */
+    size_t found_index;
+    struct sherd_key_position found;
 };
 
 /* The key may be there already. Returns 0 or -ENOMEM. */

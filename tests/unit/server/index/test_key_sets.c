@@ -192,11 +192,37 @@ static void a_common_prefix_is_kept_once_in_any_order(void **state)
     }
 }
 
+static void expect_next(struct sherd_key_tree *tree, const char *last, const char *next)
+{
+    struct sherd_bytes found;
+
+    assert_true(sherd_key_tree_seek(tree, (struct sherd_bytes){last, 2}, &found)); /* with its 0 */
+    assert_int_equal(sherd_store_compare_keys(found, (struct sherd_bytes){next, 1}), 0);
+}
+
+static void a_walk_sees_the_changes_between_its_steps(void **state)
+{
+    struct sherd_key_tree tree = {0};
+    struct sherd_bytes found;
+
+    (void)state;
+    for (const char *key = "cdef"; *key; key++)
+        assert_int_equal(sherd_key_tree_add(&tree, (struct sherd_bytes){key, 1}), 0);
+    expect_next(&tree, "b", "c");
+    assert_int_equal(sherd_key_tree_add(&tree, (struct sherd_bytes){"a", 1}), 0);
+    expect_next(&tree, "c", "d");
+    sherd_key_tree_remove(&tree, (struct sherd_bytes){"d", 1});
+    expect_next(&tree, "d", "e");
+    sherd_key_tree_clear(&tree);
+    assert_false(sherd_key_tree_seek(&tree, (struct sherd_bytes){"e", 2}, &found));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(both_sets_find_what_an_array_finds),
         cmocka_unit_test(a_tree_shrinks_with_its_keys),
+        cmocka_unit_test(a_walk_sees_the_changes_between_its_steps),
         cmocka_unit_test(a_common_prefix_is_kept_once_in_any_order),
     };
 
