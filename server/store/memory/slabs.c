@@ -1,6 +1,8 @@
 #include "server/store/memory/slabs.h"
 
 #include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "coord/base/assert.h"
 #include "coord/base/prefetch.h"
@@ -12,6 +14,7 @@
 enum {
     GROWTH_SHARE = 16, /* a class grows by such a part: no more than that is unused */
     SLAB_BYTES_MAX = 256 << 10,
+    DISCARDED_BYTES_MIN = SLAB_BYTES_MAX / 2,
     FETCHED_BYTES = 384, /* of the hole that will be filled next */
     HOLE_LABEL = UINT16_MAX,
 };
@@ -61,12 +64,23 @@ static struct sherd_slab *push_slab(struct sherd_slabs_class *c, size_t piece_by
     return slab;
 }
 
+/* The slabs of classes that grew together alternate in the heap. The gaps that one class leaves may
+ * be too small for large shards, and would stay resident without being of use. */
+static void discard_pages(struct sherd_slab *slab)
+{
+    size_t page = (size_t)sysconf(_SC_PAGESIZE), head = -(uintptr_t)slab->pieces % page;
+
+    if (slab->bytes >= DISCARDED_BYTES_MIN && slab->bytes > head)
+        (void)madvise(slab->pieces + head, (slab->bytes - head) / page * page, MADV_DONTNEED);
+}
+
 static void pop_slab(struct sherd_slabs_class *c)
 {
     struct sherd_slab *slab = c->top;
 
     c->top = slab->below;
     c->bytes -= slab->bytes;
+    discard_pages(slab);
     free(slab);
 }
 
