@@ -3,7 +3,7 @@
 #include "coord/base/assert.h"
 #include "coord/membership/nodes.h"
 
-enum { FAVOUR_US = 10000, SMALL_BYTES = 128 << 10 };
+enum { FAVOUR_US = 10000, FAVOUR_QUEUED_US = 700, SMALL_BYTES = 128 << 10 };
 
 /* splitmix64 (Steele, Lea and Flood 2014): for backing off, nothing secret. */
 static uint64_t next_random(struct sherd_env_builder *b)
@@ -60,10 +60,15 @@ static bool shares_messages(const struct sherd_env_builder *b, const struct sher
            (!ns || ns->kind != SHERD_CACHE);
 }
 
-/* The same for all reads that begin within FAVOUR_US. */
+/* The same for all reads that begin within one period. Where answers wait in queues, the period is
+ * short, so that the links of the other nodes do not run dry meanwhile. */
 static uint16_t first_node(const struct sherd_env_builder *b, const struct sherd_map *map)
 {
-    return (uint16_t)((b->timekeeper->client + b->peers->now_us / FAVOUR_US) % map->node_count);
+    uint64_t now_us = b->peers->now_us;
+    uint64_t period =
+        sherd_hedge_sees_queues(b->hedge) ? now_us / FAVOUR_QUEUED_US : now_us / FAVOUR_US;
+
+    return (uint16_t)((b->timekeeper->client + period) % map->node_count);
 }
 
 static bool are_all_well(const struct sherd_env_builder *b)

@@ -13,6 +13,7 @@ enum {
     SHERD_HEDGE_FIRST_US = 5000,
     SHERD_HEDGE_US_MIN = 1000,
     SHERD_HEDGE_US_MAX = 250000,
+    SHERD_HEDGE_QUEUES_US = 8000, /* from this delay on, answers are taken to wait in queues */
     SHERD_HEDGE_QUIET_US_MAX = 1000000, /* a message of 2 MiB, on a sixth of 100 Mbit/s */
     SHERD_HEDGE_LEFT_PARTS = 4,         /* waiting, two hedges, and the last one's answer */
     SHERD_HEDGE_WINDOW_ANSWERS = 256,
@@ -49,13 +50,21 @@ static inline void sherd_hedge_raise(struct sherd_hedge *h, uint64_t took_us)
     if (took_us > h->delay_us) h->delay_us = sherd_hedge_within_limits(took_us);
 }
 
-/* Behind a full link all answers take longer than the longest delay, and a hedge only takes room
- * from them. So a node is waited for whose last answer came `quiet_us` ago; but as it may have
- * stopped since, only for a small part of the time that a read has left. */
+static inline bool sherd_hedge_sees_queues(const struct sherd_hedge *h)
+{
+    return h->delay_us >= SHERD_HEDGE_QUEUES_US;
+}
+
+/* Behind a full link a hedge only takes room from the answers. So a node is waited for if its last
+ * answer came `quiet_us` ago, and that is within the delay. At the longest delay, which all answers
+ * may exceed, it has more time. As it may have stopped since, it gets only a small part of the time
+ * that a read has left. */
 static inline bool sherd_hedge_is_in_vain(const struct sherd_hedge *h, uint64_t quiet_us,
                                           uint64_t left_us)
 {
-    return h->delay_us == SHERD_HEDGE_US_MAX && quiet_us < SHERD_HEDGE_QUIET_US_MAX &&
+    uint64_t most_us = h->delay_us == SHERD_HEDGE_US_MAX ? SHERD_HEDGE_QUIET_US_MAX : h->delay_us;
+
+    return sherd_hedge_sees_queues(h) && quiet_us < most_us &&
            quiet_us < left_us / SHERD_HEDGE_LEFT_PARTS;
 }
 

@@ -45,10 +45,14 @@ static void a_few_slow_reads_are_enough_to_hedge_later(void **state)
 
 static void a_node_is_waited_for_only_while_it_may_be_answering(void **state)
 {
-    struct sherd_hedge h = {.delay_us = SHERD_HEDGE_US_MAX - 1};
+    struct sherd_hedge h = {.delay_us = SHERD_HEDGE_QUEUES_US - 1};
 
     (void)state;
     assert_false(sherd_hedge_is_in_vain(&h, 0, 5000000));
+    sherd_hedge_raise(&h, 40000);
+    assert_true(sherd_hedge_is_in_vain(&h, 39999, 5000000));
+    assert_false(sherd_hedge_is_in_vain(&h, 40000, 5000000));
+    assert_false(sherd_hedge_is_in_vain(&h, 30000, 100000));
     sherd_hedge_raise(&h, 400000);
     assert_true(sherd_hedge_is_in_vain(&h, 900000, 5000000));
     assert_false(sherd_hedge_is_in_vain(&h, 900000, 3000000));
@@ -189,6 +193,39 @@ static void who_made_a_read_hedge_is_passed_by_until_it_answers(void **state)
     sherd_engine_forget(e, &op);
 }
 
+/* The slots that small reads among others would ask first, within 5 ms from a full second. */
+static uint32_t favoured_within_5_ms(struct sherd_engine *e, const struct sherd_run *run)
+{
+    struct sherd_peers *peers = sherd_engine_peers(e);
+    const uint64_t now_us = peers->now_us;
+    struct sherd_run fresh = *run;
+    uint32_t slots = 0;
+
+    fresh.op.phase = SHERD_PHASE_IDLE;
+    sherd_engine_flow(e)->read_bytes = 1024;
+    sherd_engine_pool(e)->active_runs++;
+    for (uint64_t us = 0; us < 5000; us += 100) {
+        peers->now_us = now_us - now_us % 1000000 + us;
+        slots |= favoured_now(e, &fresh);
+    }
+    sherd_engine_pool(e)->active_runs--;
+    peers->now_us = now_us;
+    return slots;
+}
+
+static void behind_queues_reads_use_all_links(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = sherd_client_engine(f->client);
+    struct sherd_op op;
+    struct sherd_run *run = read_behind_queues(f, &op);
+
+    assert_int_equal(sherd_slots_count(favoured_within_5_ms(e, run)), 6);
+    sherd_engine_hedge(e)->delay_us = SHERD_HEDGE_QUEUES_US - 1;
+    assert_int_equal(sherd_slots_count(favoured_within_5_ms(e, run)), 4);
+    sherd_engine_forget(e, &op);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -198,6 +235,7 @@ int main(void)
         ON_CLUSTER(a_read_is_told_whose_answers_are_coming),
         ON_CLUSTER(on_an_idle_link_no_hedge_is_put_off),
         ON_CLUSTER(a_silent_node_does_not_make_reads_look_long),
+        ON_CLUSTER(behind_queues_reads_use_all_links),
         ON_CLUSTER(who_made_a_read_hedge_is_passed_by_until_it_answers),
     };
 
