@@ -9,15 +9,14 @@ import importlib.util
 import itertools
 import os
 import resource
-import shutil
 import time
 
-from harness import SKIPPED, require, scratch
+from harness import SKIPPED, needs, require, scratch
 
 os.environ["PATH"] += ":/usr/sbin"  # for mosquitto
-MISSING = [tool for tool in ("redis-server", "redis-cli", "mosquitto", "openssl", "cc") if not shutil.which(tool)]
-MISSING += [name for name in ("botocore", "cffi", "setuptools") if not importlib.util.find_spec(name)]
-require(not MISSING, f"no {', '.join(MISSING)}: run conf/install-deps.sh --compare", SKIPPED)
+needs("redis-server", "redis-cli", "mosquitto", "openssl", "cc")
+for module in "botocore", "cffi", "setuptools":
+    require(importlib.util.find_spec(module), f"Python has no {module}: run conf/install-deps.sh --compare", SKIPPED)
 
 from .inputs import Inputs, write_files
 from .programs import Library, import_package

@@ -7,7 +7,7 @@ import socket
 import ssl
 import subprocess
 
-from harness import HOST, Cluster, background, program, require, run, scratch, wait_for
+from harness import HOST, Cluster, attempt, background, program, require, run, scratch, wait_for
 
 from . import programs, protocols
 
@@ -58,7 +58,7 @@ class Peer(protocols.Redis):
 
     def start(self):
         self.process = background(self.stack, *self.words)
-        wait_for("Redis", lambda: is_listening(self.port) and "PONG" in run(*self.cli, "PING"), every_s=0.002)
+        wait_for("Redis", lambda: is_listening(self.port) and "PONG" in attempt(*self.cli, "PING").stdout, every_s=0.002)
 
     def restart(self):
         run(*self.cli, "SHUTDOWN", "SAVE")
