@@ -63,7 +63,7 @@ def measure(stack, options, results):
         with contextlib.ExitStack() as outer:
             setup = Setup(outer.enter_context(contextlib.ExitStack()), options, kind, package)
             steps = Steps(setup, ranking, inputs, records[kind.keys], folder / str(kind.keys))
-            measure_setup(outer, steps, has_mqtt=kind is kinds[0])
+            measure_setup(outer, steps, has_mqtt=kind is kinds[0] and not kind.is_encrypted)
         print(f"{kind}: {time.monotonic() - began:.0f} s")
     ranking.report(results, kinds)
 
