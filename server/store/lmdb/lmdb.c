@@ -27,6 +27,9 @@ struct sherd_lmdb {
     struct sherd_lmdb_turn turn;
     bool was_written; /* a record was changed or dropped in this turn */
     uint32_t failed_syncs;
+    /* What next() has shown last, if no other key of its hash follows it, and nothing was shown or
+     * changed since. Otherwise the key is empty. */
+    struct sherd_store_key end_of_hash;
 
     /* What views point to. A handle is the address of a byte of `handles`. */
     uint8_t handles[SHERD_ENTRIES_MAX];
@@ -144,6 +147,7 @@ static int show(struct sherd_lmdb *m, struct sherd_stored_name name, struct sher
     int rc = 0;
 
     drop_frames(m);
+    m->end_of_hash.key.size = 0;
     m->store.damaged = m->store.unreadable = 0;
     SHERD_ASSERT(bytes.size <= sizeof(m->record_bytes));
     sherd_bytes_put(m->record_bytes, bytes);
@@ -215,18 +219,41 @@ static int first_above(struct sherd_bytes bytes, const struct sherd_bytes *above
     return rc;
 }
 
-/* The next record after the cursor, and its hash. MDB_NOTFOUND: there is none. */
-static int seek(struct sherd_lmdb *m, uint16_t partition, const struct sherd_store_key *cursor,
-                uint64_t *hash, struct sherd_bytes *out)
+/* If so, a walk need not find, check and parse the records of the cursor's hash a second time. A
+ * fault undoes the turn, which may bring a record back. */
+static bool is_end_of_hash(const struct sherd_lmdb *m, uint16_t partition,
+                           const struct sherd_store_key *cursor)
 {
-    for (*hash = cursor->hash;; ++*hash) {
-        struct sherd_bytes bytes;
-        int rc = sherd_lmdb_journal_seek(&m->journal, partition, hash, &bytes);
+    const struct sherd_store_key *end = &m->end_of_hash;
+
+    return end->key.size != 0 && m->env.fault == 0 && partition == end->partition &&
+           cursor->hash == end->hash && end->hash != UINT64_MAX &&
+           sherd_store_compare_keys(cursor->key, end->key) == 0;
+}
+
+/* The next record after the cursor. */
+struct found {
+    uint64_t hash;
+    struct sherd_bytes bytes;
+    bool is_last; /* of its hash */
+};
+
+/* MDB_NOTFOUND: there is none. */
+static int seek(struct sherd_lmdb *m, uint16_t partition, const struct sherd_store_key *cursor,
+                struct found *out)
+{
+    for (out->hash = cursor->hash + is_end_of_hash(m, partition, cursor);; out->hash++) {
+        struct sherd_bytes all;
+        int rc = sherd_lmdb_journal_seek(&m->journal, partition, &out->hash, &all);
         if (rc != 0) return rc;
-        if (first_above(bytes, *hash == cursor->hash ? &cursor->key : NULL, out) < 0)
+        if (first_above(all, out->hash == cursor->hash ? &cursor->key : NULL, &out->bytes) < 0)
             return -EUCLEAN;
-        if (out->size != 0) return 0;
-        if (*hash == UINT64_MAX) return MDB_NOTFOUND;
+        if (out->bytes.size != 0) {
+            out->is_last = (const uint8_t *)out->bytes.data + out->bytes.size ==
+                           (const uint8_t *)all.data + all.size;
+            return 0;
+        }
+        if (out->hash == UINT64_MAX) return MDB_NOTFOUND;
     }
 }
 
@@ -235,19 +262,20 @@ static int lmdb_next(struct sherd_store *s, uint16_t partition,
                      struct sherd_store_key *key, struct sherd_record *out)
 {
     struct sherd_lmdb *m = lmdb_of(s);
-    struct sherd_store_key found = {.partition = partition};
-    struct sherd_bytes bytes = {NULL, 0};
+    struct found found = {0};
+    struct sherd_bytes name = {NULL, 0};
     int rc = sherd_lmdb_turn_begin(&m->turn);
 
     if (rc < 0) return rc;
     if (part_of(m, partition)->damaged) return -EUCLEAN;
     if (with_shards) rc = sherd_lmdb_prefetch_after(&m->prefetch, partition, cursor);
-    if (rc == 0) rc = seek(m, partition, cursor, &found.hash, &bytes);
+    if (rc == 0) rc = seek(m, partition, cursor, &found);
     if (rc != 0) return rc == MDB_NOTFOUND ? 0 : read_error(m, rc);
-    rc = show(m, sherd_lmdb_name(&m->metadata.now, partition, found.hash), bytes, with_shards,
-              &found.key, out);
+    rc = show(m, sherd_lmdb_name(&m->metadata.now, partition, found.hash), found.bytes, with_shards,
+              &name, out);
     if (rc < 0) return rc;
-    *key = found;
+    *key = (struct sherd_store_key){partition, found.hash, name};
+    if (found.is_last) m->end_of_hash = *key;
     return 1;
 }
 
@@ -314,6 +342,7 @@ static int replace(struct sherd_lmdb *m, uint16_t partition, const struct place 
     if (sherd_stored_is_any(&after->record))
         sherd_lmdb_count(&m->metadata.now, partition, after, 1);
     m->was_written = true;
+    m->end_of_hash.key.size = 0;
     /* The record's bytes of before are not needed any more when the database changes. */
     rc = sherd_lmdb_journal_replace(&m->journal, partition, p->name.hash, p->bytes, bytes.size);
     if (rc == 0) rc = change_shards(m, p, after);
@@ -477,6 +506,7 @@ static int lmdb_sync(struct sherd_store *s)
 
     if (m->was_written) m->turn.written_us = sherd_clock_now_us();
     m->was_written = false;
+    m->end_of_hash.key.size = 0;
     rc = sherd_lmdb_turn_sync(&m->turn);
     if (rc < 0) m->failed_syncs++;
     if (rc == 0 && (sherd_lmdb_turn_is_idle(&m->turn) || sherd_lmdb_space_is_short(&m->space)))

@@ -112,14 +112,21 @@ int sherd_stored_check_named(struct sherd_stored_name name, struct sherd_bytes v
     return sherd_stored_check((struct sherd_bytes){db_key, sizeof(db_key)}, value, bytes);
 }
 
-static struct sherd_ballot take_ballot(struct sherd_bytes_reader *in)
+/* Ballots are written straight to their places. To copy one whose fields were just stored stalls
+ * the processor, which took most of the time of parsing a record. `twin` may be the same as `b`. */
+static void take_ballot(struct sherd_bytes_reader *in, struct sherd_ballot *b,
+                        struct sherd_ballot *twin)
 {
-    struct sherd_ballot b = SHERD_BALLOT_ZERO;
+    uint32_t epoch = sherd_bytes_take_u32(in);
+    uint64_t clock = sherd_bytes_take_u64(in);
+    uint64_t client = sherd_bytes_take_u64(in);
 
-    b.epoch = sherd_bytes_take_u32(in);
-    b.clock = sherd_bytes_take_u64(in);
-    b.client = sherd_bytes_take_u64(in);
-    return b;
+    b->epoch = epoch;
+    b->clock = clock;
+    b->client = client;
+    twin->epoch = epoch;
+    twin->clock = clock;
+    twin->client = client;
 }
 
 static uint8_t *put_ballot(uint8_t *at, struct sherd_ballot b)
@@ -129,14 +136,12 @@ static uint8_t *put_ballot(uint8_t *at, struct sherd_ballot b)
     return sherd_bytes_put_u64(at, b.client);
 }
 
-static struct sherd_ballot take_bound(struct sherd_bytes_reader *in, bool is_there)
+static void take_bound(struct sherd_bytes_reader *in, bool is_there, struct sherd_ballot *b)
 {
-    struct sherd_ballot b = SHERD_BALLOT_ZERO;
-
-    if (!is_there) return b;
-    b = take_ballot(in);
-    sherd_bytes_require(in, !sherd_ballot_is_zero(b));
-    return b;
+    *b = SHERD_BALLOT_ZERO;
+    if (!is_there) return;
+    take_ballot(in, b, b);
+    sherd_bytes_require(in, !sherd_ballot_is_zero(*b));
 }
 
 /* The shard's bytes, or its id. */
@@ -172,9 +177,9 @@ static uint64_t take_entry(struct sherd_bytes_reader *in, struct sherd_entry *e)
     e->shed = false;
     e->handle = NULL;
     e->meta.flags = sherd_bytes_take_u8(in);
-    e->ballot = e->version = take_ballot(in);
+    take_ballot(in, &e->ballot, &e->version);
     if (flags & HAS_VERSION) {
-        e->version = take_ballot(in);
+        take_ballot(in, &e->version, &e->version);
         sherd_bytes_require(in, !sherd_ballot_equal(e->ballot, e->version));
     }
     e->meta.checksum = sherd_bytes_take_u64(in);
@@ -203,8 +208,8 @@ int sherd_stored_next(struct sherd_bytes_reader *in, struct sherd_stored_record 
     r->count = sherd_bytes_take_u8(in);
     sherd_bytes_require(in, flags <= RECORD_FLAGS && r->count <= SHERD_ENTRIES_MAX);
     sherd_bytes_require(in, flags != 0 || r->count != 0);
-    r->promised = take_bound(in, (flags & HAS_PROMISED) != 0);
-    r->refused = take_bound(in, (flags & HAS_REFUSED) != 0);
+    take_bound(in, (flags & HAS_PROMISED) != 0, &r->promised);
+    take_bound(in, (flags & HAS_REFUSED) != 0, &r->refused);
     for (uint8_t i = 0; i < r->count && !in->broken; i++)
         out->shard_ids[i] = take_entry(in, &r->entries[i]);
     return in->broken ? -EBADMSG : 1;
