@@ -119,7 +119,9 @@ def connections(stack, options, results):
     cluster = start(stack, options)
     load(cluster, records)
     for count in connection_counts(options):
-        results.add("scaling-connections", {"Clients": count} | costs(*measure(cluster, records, "--threads", count)))
+        # The first operation of each client waits while all the others connect.
+        runs = measure(cluster, records, "--threads", count, "--timeout", 60_000)
+        results.add("scaling-connections", {"Clients": count} | costs(*runs))
 
 
 def gateway(stack, options, results):
