@@ -75,8 +75,17 @@ bool sherd_current_map_ask_aside(struct sherd_current_map *c, struct sherd_peer 
     return sherd_peer_add(c->peers, p, &r, NULL) >= 0;
 }
 
+/* Whether the last request to this peer was for the map, and its answer may still come. */
+static bool is_sending_map(const struct sherd_current_map *c, const struct sherd_peer *p)
+{
+    return p && p->wave.last_id == SHERD_ID_MAP &&
+           c->peers->now_us - p->wave.sent_us < SHERD_LATE_US;
+}
+
 bool sherd_current_map_ask_peer(struct sherd_current_map *c, struct sherd_peer *p)
 {
+    /* When many clients start at once, their repeated requests would keep the nodes busy. */
+    if (!c->map && is_sending_map(c, p)) return false;
     if (!sherd_current_map_ask_aside(c, p)) return false;
     c->asked_us = c->peers->now_us;
     return true;
