@@ -76,4 +76,11 @@ static inline bool sherd_digest_decode(struct sherd_bytes in, struct sherd_diges
     return true;
 }
 
+/* Whether two summaries leave a catch-up nothing to repair. A summary that has an unsettled key
+ * does not even agree with itself. */
+static inline bool sherd_digest_summaries_agree(struct sherd_digest a, struct sherd_digest b)
+{
+    return a.count == 0 && b.count == 0 && a.sum == b.sum;
+}
+
 #endif

@@ -567,7 +567,10 @@ bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
     switch (sherd_agreement_turn(&pass->agreement, is_current(pass, sealed) ? p : NULL, t)) {
     case SHERD_AGREEMENT_NONE: break;
     case SHERD_AGREEMENT_ASKING: return false;
-    case SHERD_AGREEMENT_FOUND: pass->state = SHERD_PASS_DONE; return false;
+    case SHERD_AGREEMENT_FOUND:
+        end(pass, false);
+        pass->heard = p->voters; /* their summaries stand for their pages */
+        break;
     }
     if (!pass->ended && (pass->met_full || !is_current(pass, sealed))) end(pass, true);
     settle(pass);

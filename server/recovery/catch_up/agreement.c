@@ -2,8 +2,6 @@
 
 #include <sys/param.h>
 
-#include "server/common/digest.h"
-
 enum { TRIES = 3, ASK_TIMEOUT_MS = 2000 };
 
 static void on_summary(void *context, const struct sherd_answer *answer)
@@ -18,10 +16,8 @@ static void on_summary(void *context, const struct sherd_answer *answer)
         round->has_failed = true;
         return;
     }
-    if (digest.count != 0 || (round->answered != 0 && digest.sum != round->sum))
-        round->differs = true;
-    round->answered++;
-    round->sum = digest.sum;
+    if (round->answered++ == 0) round->first = digest;
+    if (!sherd_digest_summaries_agree(round->first, digest)) round->differs = true;
     round->reached = MIN(round->reached, digest.last);
 }
 

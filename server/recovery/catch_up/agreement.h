@@ -7,6 +7,7 @@
 #ifndef SHERD_SERVER_RECOVERY_AGREEMENT_H
 #define SHERD_SERVER_RECOVERY_AGREEMENT_H
 
+#include "server/common/digest.h"
 #include "server/recovery/turn.h"
 
 enum sherd_agreement_state {
@@ -26,7 +27,8 @@ struct sherd_agreement {
     struct sherd_agreement_round {
         unsigned waiting, answered;
         bool has_failed, differs;
-        uint64_t sum, reached;
+        struct sherd_digest first;
+        uint64_t reached;
     } round;
 };
 
