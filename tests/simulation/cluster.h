@@ -16,6 +16,7 @@
 #include "coord/operation/operation.h"
 #include "coord/replica/collect.h"
 #include "coord/wire/wire.h"
+#include "server/common/digest.h"
 #include "server/service/sessions.h"
 #include "tests/history/check.h"
 #include "tests/history/order.h"
@@ -174,8 +175,9 @@ struct sim_key {
 /* What one node has of one key. Shards lie in `room`. */
 struct sim_cell {
     struct sherd_record record;
-    bool repair;   /* on the repair list */
-    bool is_asked; /* a client wants it finished */
+    bool repair;      /* on the repair list */
+    bool was_on_list; /* until a restart; only a catch-up that lists the keys finds it again */
+    bool is_asked;    /* a client wants it finished */
     uint64_t repair_at_us;
     struct sherd_answers listed; /* by the voters, if the job has it as `shown` */
     struct sherd_seen seen[SHERD_SEEN_MAX];
@@ -294,6 +296,16 @@ struct sim_job {
     bool running;           /* an operation is */
 };
 
+/* The comparison of summaries with which a restarted voter begins to catch up on a partition. */
+struct sim_catch_up {
+    bool is_over, differs;
+    uint32_t epoch, heard; /* slots */
+    struct sherd_digest first;
+    /* For the judge: what listings would have shown at the moments of the summaries. */
+    struct sherd_ballot newest[SIM_NAMES_MAX];
+    uint32_t uneven; /* keys */
+};
+
 /* A move's target copies the records of a partition, one at a time (actors/mirror.h). */
 struct sim_mirror {
     uint64_t id; /* of the request under way; 0: none */
@@ -333,6 +345,7 @@ struct sim_node {
     /* the daemon */
     struct sim_client daemon;
     struct sim_job jobs[SIM_PARTITIONS_MAX];
+    struct sim_catch_up catch_ups[SIM_PARTITIONS_MAX];
     struct sim_mirror mirrors[SIM_PARTITIONS_MAX];
     struct sim_forget forgets[SIM_NAMES_MAX];
     uint64_t swept_us[SIM_NAMES_MAX];     /* when to look after a record again */
@@ -448,6 +461,9 @@ struct sim_network {
     X(denials, "requests denied")                                   \
     X(settles, "keys finished for a client")                        \
     X(sessions, "sessions refused")                                 \
+    X(catch_ups, "catch-ups after a restart")                       \
+    X(agreed, "... that ended because the summaries agreed")        \
+    X(spared, "... and repairs that were dropped for that")         \
     X(discards, "retained entries discarded")                       \
     X(salvages, "partitions salvaged")                              \
     X(audits, "audits")                                             \

@@ -4,6 +4,7 @@
 
 #include "coord/map/retained.h"
 #include "coord/operation/rebuild.h"
+#include "server/store/summary.h"
 #include "tests/simulation/actors/collector.h"
 #include "tests/simulation/actors/engine.h"
 #include "tests/simulation/actors/load.h"
@@ -298,6 +299,108 @@ static void look_for_job(struct sim_node *n, uint16_t index)
     start_job(n, index, scanner);
 }
 
+/* ---- catch-up ---- */
+
+/* Notes the keys that a listing of this voter would show to need a repair. */
+static void witness(struct sim_catch_up *u, const struct sim_node *voter, uint8_t key)
+{
+    const struct sherd_record *record = &voter->cells[key].record;
+    const struct sherd_entry *e = record->count ? &record->entries[record->count - 1] : NULL;
+    struct sherd_ballot newest = e ? e->ballot : SHERD_BALLOT_ZERO;
+    uint64_t wall_ms = sim_wall_ms(voter->cluster, voter->skew_ms);
+    bool is_whole =
+        !e || (e->committed && (e->has_shard || sherd_meta_is_empty(&e->meta, wall_ms)));
+
+    if (u->heard == 0) u->newest[key] = newest;
+    if (!is_whole || !sherd_ballot_equal(u->newest[key], newest)) u->uneven |= UINT32_C(1) << key;
+}
+
+/* Reads the summary of the next voter, if that one would answer. One is read in each tick, so
+ * writes and faults fall between the summaries of a round. */
+static void read_summary(struct sim_node *n, uint16_t index)
+{
+    struct sim_cluster *c = n->cluster;
+    struct sim_catch_up *u = &n->catch_ups[index];
+    const struct sherd_partition *p = partition_of(n, index);
+    uint8_t slot = sherd_slots_first(p->voters & ~u->heard);
+    struct sim_node *voter = &c->node[p->node[slot]];
+    struct sherd_request r = {.kind = SHERD_LIST,
+                              .what = SHERD_LIST_DIGEST,
+                              .slot = slot,
+                              .epoch = u->epoch,
+                              .partition = index};
+    struct sherd_summary summary = {0};
+
+    if (!voter->up || c->network.cut_until_us[voter->id][n->id] > c->world.now_us ||
+        sherd_partitions_check_request(&voter->all, &r) != SHERD_REASON_NONE)
+        return;
+    for (uint8_t key = 0; key < c->names; key++) {
+        if (sim_partition_of(c, key) != index) continue;
+        sherd_summary_count(&summary, sim_key_bytes(c, key), &voter->cells[key].record, 1);
+        witness(u, voter, key);
+    }
+
+    struct sherd_digest digest = {.count = summary.unsettled, .sum = summary.sum};
+
+    if (u->heard == 0) u->first = digest;
+    if (!sherd_digest_summaries_agree(u->first, digest)) u->differs = true;
+    u->heard |= sherd_slot(slot);
+}
+
+/* The old repair list stands for what a listing would find. After an agreement it is gone for good,
+ * and the end of the schedule shows whether a repair is missing. */
+static void end_catch_up(struct sim_node *n, uint16_t index, bool has_agreed)
+{
+    struct sim_cluster *c = n->cluster;
+    struct sim_catch_up *u = &n->catch_ups[index];
+
+    u->is_over = true;
+    if (has_agreed && u->uneven != 0)
+        sim_fail(&c->world, "node %u skips the catch-up of key %d, which needs a repair", n->id,
+                 __builtin_ctz(u->uneven));
+    for (uint8_t key = 0; key < c->names; key++) {
+        struct sim_cell *cell = &n->cells[key];
+
+        if (sim_partition_of(c, key) != index || !cell->was_on_list) continue;
+        cell->was_on_list = false;
+        cell->repair = cell->repair || !has_agreed;
+        c->counts->spared += has_agreed;
+    }
+}
+
+/* As server/recovery/catch_up/agreement.c, with one round. */
+static void look_at_catch_up(struct sim_node *n, uint16_t index)
+{
+    struct sim_catch_up *u = &n->catch_ups[index];
+    const struct sherd_partition *p = partition_of(n, index);
+
+    if (!n->states[index].voter || n->states[index].lost) {
+        end_catch_up(n, index, false);
+        return;
+    }
+    if (u->epoch != p->epoch) *u = (struct sim_catch_up){.epoch = p->epoch};
+    read_summary(n, index);
+    if (u->heard != p->voters) return;
+    sim_trace(&n->cluster->world, "node %u: the summaries of partition %u %s", n->id, index,
+              u->differs ? "differ" : "agree");
+    n->cluster->counts->catch_ups++;
+    n->cluster->counts->agreed += !u->differs;
+    end_catch_up(n, index, !u->differs);
+}
+
+/* A node that has no map yet holds nothing, and a restarted one has lost its repair list. */
+static void begin_catch_ups(struct sim_node *n)
+{
+    for (uint16_t i = 0; i < SIM_PARTITIONS_MAX; i++)
+        n->catch_ups[i] = (struct sim_catch_up){.is_over = !n->map};
+    for (uint8_t key = 0; n->map && key < n->cluster->names; key++) {
+        struct sim_cell *cell = &n->cells[key];
+
+        cell->was_on_list = cell->was_on_list || cell->repair;
+        cell->repair = false;
+    }
+}
+
 /* ---- sweep and repair list ---- */
 
 static void on_task(struct sim_op *o)
@@ -429,6 +532,7 @@ void sim_daemon_tick(struct sim_node *n)
     if (c->config.takeover) look_at_peer(n); /* else its map is just a late one of the keeper */
     if (!n->map || (n->daemon.ops && sim_client_is_stranded(&n->daemon))) return;
     for (uint16_t i = 0; i < c->partitions; i++) {
+        if (!n->catch_ups[i].is_over) look_at_catch_up(n, i);
         if (n->jobs[i].active)
             look_at_job(n, i);
         else
@@ -455,6 +559,7 @@ void sim_daemon_start(struct sim_node *n)
 {
     memset(n->jobs, 0, sizeof(n->jobs));
     memset(n->forgets, 0, sizeof(n->forgets));
+    begin_catch_ups(n);
     n->daemon.map = n->map;
     n->daemon.skew_ms = n->skew_ms;
     sim_client_start(&n->daemon);
