@@ -77,7 +77,7 @@ if(SHERD_SANITIZE MATCHES thread) # it does not see a memcpy or memset that gcc 
   target_compile_options(sherd_flags INTERFACE -fno-builtin)
 endif()
 
-# A request passes many small functions and copies many small structs (docs/performance.md). Targets with
+# A request passes many small functions and copies many small structs. Targets with
 # the property SHERD_HOT are optimized as a whole; all others link the same objects one by one, which
 # is quick, and lets tests wrap functions. The other options hold for all.
 if(SHERD_LTO)

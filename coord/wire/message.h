@@ -63,7 +63,7 @@ enum sherd_message_kind {
     /* to the keeper */
     SHERD_POOL = 58, /* body: a change of a pool; answer RESULT or NACK */
     /* to a node */
-    SHERD_METER = 59,   /* body: budgets for the tenants; answer RESULT, with the node's readings */
+    SHERD_METER = 59, /* body: budgets for the tenants; answer RESULT, with the node's readings */
     /* to the keeper */
     SHERD_ACCOUNT = 60, /* body: a command or question for the accountant; answer RESULT */
     /* answers */

@@ -231,6 +231,20 @@ static zmq_msg_t *frame_of(struct sherd_store *store, const struct source *sourc
     return e->shard.data && e->handle ? store->ops->frame(store, e->handle) : NULL;
 }
 
+static void add_answer(struct sherd_key_requests *k, const struct sherd_request *r,
+                       struct sherd_answer *answer, const struct source *source,
+                       struct sherd_router_reply *reply)
+{
+    struct sherd_store *store = sherd_stores_of(k->stores, r->partition);
+    zmq_msg_t *framed[SHERD_ENTRIES_MAX];
+
+    if (answer->entry_count > 0 && reply->buffer.size + SHERD_SHARD_INLINE_MAX > k->budget->copied)
+        answer->flags |= SHERD_ANSWER_FRAMED;
+    for (uint8_t i = 0; i < answer->entry_count; i++)
+        framed[i] = frame_of(store, source, &answer->entries[i]);
+    sherd_replies_add(k->replies, r, answer, framed, reply);
+}
+
 /* Tells the participant whether the request has credit. False: it must wait for a budget. */
 static bool find_credit(struct sherd_key_requests *k, struct sherd_metering *metering,
                         const struct sherd_record *record, struct sherd_participant_env *env)
@@ -257,7 +271,6 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r,
                    struct sherd_requester from, zmq_msg_t *frame, struct sherd_router_reply *reply)
 {
     const struct sherd_partition_state *state = &k->partitions->states[r->partition];
-    struct sherd_store *store = sherd_stores_of(k->stores, r->partition);
     struct sherd_store_key key = {r->partition, r->key_hash, r->key};
     struct sherd_participant_env env = {
         .wall_ms = k->clock->wall_ms,
@@ -275,7 +288,6 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r,
     struct sherd_record record, before;
     struct sherd_change change;
     struct sherd_answer answer;
-    zmq_msg_t *framed[SHERD_ENTRIES_MAX];
     struct sherd_cached cached;
     struct source source = {0};
     struct sherd_metering metering;
@@ -323,11 +335,7 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r,
         answer.flags |= SHERD_ANSWER_BUSY;
     note_answer(k, r, &answer);
     answer.epoch = state->epoch;
-    if (answer.entry_count > 0 && reply->buffer.size + SHERD_SHARD_INLINE_MAX > k->budget->copied)
-        answer.flags |= SHERD_ANSWER_FRAMED;
-    for (uint8_t i = 0; i < answer.entry_count; i++)
-        framed[i] = frame_of(store, &source, &answer.entries[i]);
-    sherd_replies_add(k->replies, r, &answer, framed, reply);
+    add_answer(k, r, &answer, &source, reply);
     return answer.kind == SHERD_ACK;
 }
 

@@ -1,7 +1,7 @@
 /* prefault.h - the kernel hands over the heap's new pages many at a time, before they are written.
  *
- * A store that grows meets each new page by a fault, which is a third of what that page costs
- * (docs/performance.md). So malloc takes more than it needs when the heap grows (M_TOP_PAD,
+ * A store that grows meets each new page by a fault, which is a third of what that page costs.
+ * So malloc takes more than it needs when the heap grows (M_TOP_PAD,
  * mallopt(3)), and that is populated (MADV_POPULATE_WRITE, madvise(2)). Before Linux 5.14, or with
  * an allocator that does not move the program break, nothing is populated. All calls belong to one
  * thread. */

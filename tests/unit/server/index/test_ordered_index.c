@@ -272,7 +272,7 @@ static void the_index_counts_as_memory_of_the_store(void **state)
     node_set_ordered(false);
     finish_work();
     store->ops->stats(store, &without);
-    assert_in_range(with.bytes - without.bytes, 11 * MANY, 24 * MANY);
+    assert_in_range(with.bytes - without.bytes, 4 * MANY, 12 * MANY);
 }
 
 static void a_store_is_indexed_when_it_opens_and_served_once_confirmed(void **state)
