@@ -3,7 +3,7 @@
 #include "coord/base/assert.h"
 #include "coord/membership/nodes.h"
 
-enum { FAVOUR_US = 10000, FAVOUR_QUEUED_US = 700, SMALL_BYTES = 128 << 10 };
+enum { FAVOUR_US = 10000, SMALL_BYTES = 128 << 10 };
 
 /* splitmix64 (Steele, Lea and Flood 2014): for backing off, nothing secret. */
 static uint64_t next_random(struct sherd_env_builder *b)
@@ -60,15 +60,42 @@ static bool shares_messages(const struct sherd_env_builder *b, const struct sher
            (!ns || ns->kind != SHERD_CACHE);
 }
 
-/* The same for all reads that begin within one period. Where answers wait in queues, the period is
- * short, so that the links of the other nodes do not run dry meanwhile. */
+/* The same for all reads that begin within FAVOUR_US. */
 static uint16_t first_node(const struct sherd_env_builder *b, const struct sherd_map *map)
 {
-    uint64_t now_us = b->peers->now_us;
-    uint64_t period =
-        sherd_hedge_sees_queues(b->hedge) ? now_us / FAVOUR_QUEUED_US : now_us / FAVOUR_US;
+    return (uint16_t)((b->timekeeper->client + b->peers->now_us / FAVOUR_US) % map->node_count);
+}
 
-    return (uint16_t)((b->timekeeper->client + period) % map->node_count);
+/* Returns the slot whose node has the most requests to answer. All of them must be reachable. */
+static uint8_t longest_queue(const struct sherd_env_builder *b, const struct sherd_partition *p,
+                             uint32_t slots)
+{
+    uint8_t found = 0;
+    size_t most = 0;
+
+    for (; slots != 0; slots &= slots - 1) {
+        uint8_t slot = sherd_slots_first(slots);
+        const struct sherd_peer *peer = sherd_peers_of(b->peers, p->node[slot]);
+        size_t waiting = peer->unanswered + peer->queued_count;
+
+        if (waiting < most) continue;
+        most = waiting;
+        found = slot;
+    }
+    return found;
+}
+
+/* Where answers wait in queues, a read joins the shortest ones, so that no link runs dry. */
+static uint32_t favoured_of(const struct sherd_env_builder *b, const struct sherd_map *map,
+                            const struct sherd_partition *p, uint32_t prompt)
+{
+    uint32_t slots = p->voters & prompt;
+
+    if (!sherd_hedge_sees_queues(b->hedge))
+        return sherd_reader_favoured(p, prompt, first_node(b, map));
+    while (sherd_slots_count(slots) > sherd_partition_quorum(p).r)
+        slots &= ~sherd_slot(longest_queue(b, p, slots));
+    return slots;
 }
 
 static bool are_all_well(const struct sherd_env_builder *b)
@@ -126,7 +153,7 @@ static void look_at_nodes(const struct sherd_env_builder *b, const struct sherd_
         avoided = look_at_each(b, map, p, counts_stragglers(op), env);
     prompt = env->reachable & ~env->slow & ~avoided;
     if (op->phase == SHERD_PHASE_IDLE && op->goal != SHERD_GOAL_SET && shares_messages(b, op))
-        env->favoured = sherd_reader_favoured(p, prompt, first_node(b, map));
+        env->favoured = favoured_of(b, map, p, prompt);
     else if (avoided != 0) /* of a cache too: at worst a round trip more, for shed parity */
         env->favoured = prompt;
 }
