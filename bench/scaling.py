@@ -35,9 +35,10 @@ def run(cluster, workload, records, *words):
     return cluster.bench("run", "-w", workload, "--wanted", "uniform", *data, *words)
 
 
-def measure(cluster, records, *words):
-    """Returns the reports of the runs of sets, and those of gets."""
-    length = "--warmup", 2000, "--duration", "200ms" if cluster.options.quick else "600ms"
+def measure(cluster, records, *words, clients=1):
+    """Returns the reports of the runs of sets, and those of gets. Each client gets to do several."""
+    duration_ms = 200 if cluster.options.quick else max(600, 3 * clients)
+    length = "--warmup", max(2000, 6 * clients), "--duration", f"{duration_ms}ms"
     sides = (functools.partial(run, cluster, workload, records, *length, *words) for workload in ("write", "read"))
     return harness.in_turn(cluster.options.runs, *sides)
 
@@ -120,7 +121,7 @@ def connections(stack, options, results):
     load(cluster, records)
     for count in connection_counts(options):
         # The first operation of each client waits while all the others connect.
-        runs = measure(cluster, records, "--threads", count, "--timeout", 60_000)
+        runs = measure(cluster, records, "--threads", count, "--timeout", 60_000, clients=count)
         results.add("scaling-connections", {"Clients": count} | costs(*runs))
 
 

@@ -13,6 +13,7 @@ enum {
     MESSAGES_PER_TURN = 64, /* for each peer */
     UNTIDY_TURNS_MAX = 16,  /* a node that never stops sending must not keep the others away */
     PING_US = 250000,
+    PING_ROUND_TRIPS = 8, /* of the quickest node, between two PINGs */
     TICK_US = 50000,
     QUEUED_US = 1000, /* how long something nobody waits for may wait for company */
     WINDOW_PARTS = 8, /* a PING whenever this part of the window was sent */
@@ -348,20 +349,37 @@ static bool can_rest(const struct sherd_peers *ps, size_t place)
            !p->slow && !p->overdue && !p->is_busy;
 }
 
+/* If all nodes are slow to answer, they may be overloaded by many clients. The PINGs of those would
+ * then crowd out their requests, so they become rarer. */
+static uint64_t ping_period_us(const struct sherd_peers *ps)
+{
+    uint64_t period_us = SHERD_LATE_US;
+
+    for (size_t i = 0; i < ps->count; i++) {
+        const struct sherd_peer *p = ps->list[i];
+
+        if (p->state == SHERD_PEER_READY && p->node >= 0 && p->node < SHERD_NODES_MAX &&
+            p->peak_us * PING_ROUND_TRIPS < period_us)
+            period_us = p->peak_us * PING_ROUND_TRIPS;
+    }
+    return period_us < PING_US ? PING_US : period_us;
+}
+
 /* An idle node is asked too, for its clock. One that was late must answer to be trusted again. */
 static bool is_ping_due(const struct sherd_peers *ps, const struct sherd_peer *p, bool busy,
-                        bool rests)
+                        bool rests, uint64_t period_us)
 {
     bool is_greeting = p->state == SHERD_PEER_GREETING;
     bool is_rare = p->late || is_greeting || (!busy && !p->straggling);
 
     if (p->node == SHERD_NO_PEER_NODE && !is_greeting) return false;
     if (p->pinged_us < ps->stepped_us && p->clock.read_us < ps->stepped_us) return true;
-    return !rests && ps->now_us - p->pinged_us >= (is_rare ? SHERD_LATE_US : PING_US);
+    return !rests && ps->now_us - p->pinged_us >= (is_rare ? SHERD_LATE_US : period_us);
 }
 
 void sherd_peers_tick(struct sherd_peers *ps, bool busy)
 {
+    uint64_t period_us;
     bool asks_all;
 
     if (ps->now_us < ps->tick_us) return;
@@ -371,11 +389,13 @@ void sherd_peers_tick(struct sherd_peers *ps, bool busy)
     sherd_peers_judge(ps);
     advance_rota(ps, busy);
     asks_all = has_doubts(ps);
+    period_us = ping_period_us(ps);
     for (size_t i = 0; i < ps->count; i++) {
         struct sherd_peer *p = ps->list[i];
         if (!p->late && p->least_us > ps->round_trip_us) ps->round_trip_us = p->least_us;
         send_held(ps, p);
-        if (is_ping_due(ps, p, busy, !asks_all && can_rest(ps, i))) sherd_peer_ping(ps, p);
+        if (is_ping_due(ps, p, busy, !asks_all && can_rest(ps, i), period_us))
+            sherd_peer_ping(ps, p);
     }
 }
 

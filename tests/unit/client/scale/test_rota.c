@@ -121,6 +121,16 @@ static void a_node_that_is_avoided_does_not_wait_for_its_turn(void **state)
     assert_int_equal(w->pings[ODD_ONE], 3 * BUSY_PINGS_A_SECOND);
 }
 
+static void an_overloaded_cluster_is_asked_once_a_second(void **state)
+{
+    struct world *w = *state;
+
+    w->ps.count = SHERD_ROTA_PEERS;
+    for (int i = 0; i < SHERD_ROTA_PEERS; i++)
+        w->peers[i].peak_us = SHERD_LATE_US / 2;
+    assert_int_equal(run(w, 3, true), 3 * SHERD_ROTA_PEERS);
+}
+
 static void a_cut_cable_makes_all_nodes_late_within_two_seconds(void **state)
 {
     struct world *w = *state;
@@ -159,6 +169,7 @@ int main(void)
         IN_WORLD(unused_nodes_take_turns),
         IN_WORLD(a_node_in_use_does_not_wait_for_its_turn),
         IN_WORLD(a_node_that_is_avoided_does_not_wait_for_its_turn),
+        IN_WORLD(an_overloaded_cluster_is_asked_once_a_second),
         IN_WORLD(a_cut_cable_makes_all_nodes_late_within_two_seconds),
         IN_WORLD(a_node_that_stays_silent_does_not_end_the_turns),
         IN_WORLD(after_a_refusal_all_nodes_are_asked),
