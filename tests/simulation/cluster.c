@@ -250,6 +250,20 @@ static void settle(struct sim_cluster *c)
     sim_feed_begin(c);
 }
 
+/* The keeper may have begun one more move while the watcher was heard out. The scenarios that
+ * follow assume that none is under way. */
+static void end_moves(struct sim_cluster *c)
+{
+    uint64_t until_us = c->world.now_us + SETTLE_US;
+    const char *why = "";
+
+    while (c->plan.moves && !c->world.failed && !sim_is_settled(c, &why)) {
+        if (c->world.now_us >= until_us) sim_fail(&c->world, "the moves do not come to an end");
+        settle(c);
+    }
+    sim_moves_end(c);
+}
+
 /* A call of the first client, in the calm. NULL: the history has no room for it, or the key no
  * namespace. */
 static const struct sim_op *call_as_it_is(struct sim_cluster *c, enum history_kind kind,
@@ -696,7 +710,7 @@ void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
         sim_weather_trace(c);
     }
     if (!c->world.failed) storm(c, c->plan.storm_ms);
-    sim_moves_end(c);
+    end_moves(c);
     if (!c->world.failed && config->rack && sim_below(&c->world, 4) == 0) fail_in_turn(c);
     if (!c->world.failed && config->rights && config->seed % 3 == 0) meet_limits(c);
     if (!c->world.failed && config->seed % 16 == 0) stay_full(c);
