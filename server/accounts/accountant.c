@@ -353,6 +353,7 @@ static void serve_from_books(struct sherd_accountant *a, struct sherd_account_jo
         a->priced_us = sherd_clock_now_us(); /* also after a failure, which takes long */
         sherd_meters_read(a->meters, a->journal.books, ROUND_PATIENCE_MS);
         enter_use(a, SHERD_CHARGES_PRICED);
+        grant_budgets(a, ROUND_PATIENCE_MS); /* Earnings that are shown can be spent at once. */
     }
     if (job->request.action == SHERD_ACCOUNT_STATEMENT)
         sherd_history_answer_statement(&a->store, a->journal.books, job);
