@@ -1,6 +1,8 @@
 #include "tests/allocations/life.h"
 
 #include <errno.h>
+#include <sherd/async.h>
+#include <sherd/context.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -262,9 +264,30 @@ static void act_delete(struct life *l)
     life_delete(l, &l->keys[1], SHERD_OP_REMOVE);
 }
 
+static int read_context(struct life *l, enum sherd_outcome *outcome)
+{
+    char *json = NULL;
+    int rc = sherd_context_read(l->client, SHERD_CONTEXT_ALL_NODES, 0, outcome, &json);
+
+    free(json);
+    return rc;
+}
+
+static int begin_scanner(struct life *l, enum sherd_outcome *outcome)
+{
+    struct sherd_scanner *scanner = NULL;
+    int rc = sherd_scan_begin(l->client, &(struct sherd_scan_options){0}, 0, &scanner);
+
+    *outcome = SHERD_OK;
+    sherd_scan_end(scanner);
+    return rc;
+}
+
 static void act_scan(struct life *l)
 {
     life_scan(l);
+    life_until_done(l, "a scanner", begin_scanner);
+    life_until_done(l, "the load of the nodes", read_context);
     for (uint16_t i = 0; i < NODES; i++)
         ask_node(l, i);
     life_explain(l, &l->keys[0]);
@@ -358,6 +381,7 @@ void life_act(struct life *l)
     case LIFE_cache: life_cache(l); break;
     case LIFE_transaction: life_transaction(l); break;
     case LIFE_watch: life_watch(l); break;
+    case LIFE_near: life_near(l); break;
     case LIFE_users: life_users(l); break;
     case LIFE_delete: act_delete(l); break;
     case LIFE_scan: act_scan(l); break;

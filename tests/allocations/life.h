@@ -26,6 +26,7 @@
     X(cache, 2, 1, "a cache is made, a value kept smaller in it, and dropped")              \
     X(transaction, 2, 1, "two keys at once; a third one that a dead client has locked")     \
     X(watch, 2, 1, "changes, as they happen")                                               \
+    X(near, 2, 1, "a client reads through its near cache")                                  \
     X(users, 2, 1, "a user is added and listed; a credential is read")                      \
     X(delete, 2, 1, "deletes and removes")                                                  \
     X(scan, 2, 1, "all keys; STATS of all nodes, who holds what")                           \
@@ -108,6 +109,11 @@ void life_until_done(struct life *l, const char *what,
 void life_cache(struct life *l);
 /* A client that knows the keeper: no configuration names its socket. */
 int life_open_admin(const struct life *l, struct sherd_client **out);
+
+/* life_copies.c */
+struct sherd_store;
+void life_hot(struct life *l, const struct sherd_store *disk);
+void life_near(struct life *l);
 
 /* life_parts.c */
 void life_parts(struct life *l);

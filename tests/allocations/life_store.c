@@ -223,6 +223,7 @@ static void live_on_disk(struct life *l, const char *directory)
     int rc = 0;
 
     if (!s) return;
+    life_hot(l, s);
     count = fill(l, s, kept);
     rc = s->ops->save(s, SHERD_NOTE_NODE, (struct sherd_bytes){"note", 4});
     life_note(l, rc, SHERD_OK);

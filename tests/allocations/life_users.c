@@ -7,6 +7,7 @@
 #include <netinet/in.h>
 #include <sherd/users.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -109,6 +110,21 @@ static int ask_for_greeting(void)
     return rc;
 }
 
+static int merge_roster(size_t count)
+{
+    struct sherd_user user = {.name = "ann", .role = SHERD_ROLE_READER, .password_hash = {1}};
+    struct sherd_roster roster = {0};
+    void *encoded = NULL;
+    size_t size = 0;
+    int rc = sherd_roster_encode(&user, count, &encoded, &size);
+
+    if (rc == 0) rc = sherd_roster_merge(&roster, (struct sherd_bytes){encoded, size});
+    if (rc >= 0 && roster.count != count) rc = -EIO;
+    sherd_roster_fini(&roster);
+    free(encoded);
+    return rc < 0 ? rc : 0;
+}
+
 static void expect_success(struct life *l, const char *what, int rc)
 {
     if (!life_note(l, rc, SHERD_OK)) life_fail(l, "%s fails although there is memory", what);
@@ -118,6 +134,8 @@ void life_users(struct life *l)
 {
     life_until_done(l, "a new user", add_user);
     expect_success(l, "reading a credential", read_credential(l));
+    expect_success(l, "merging an empty roster", merge_roster(0));
+    expect_success(l, "merging a roster", merge_roster(1));
     expect_success(l, "checking an address", sherd_address_check_loopback(seeds));
     expect_success(l, "asking for a greeting", ask_for_greeting());
 }

@@ -5,7 +5,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS allocations/wrapp
 list(TRANSFORM wrapped PREPEND -Wl,--wrap= OUTPUT_VARIABLE wrap_options)
 add_executable(test_allocations
   allocations/test_allocations.c allocations/life.c allocations/life_cache.c
-  allocations/life_large.c allocations/life_parts.c allocations/life_users.c
+  allocations/life_copies.c allocations/life_large.c allocations/life_parts.c allocations/life_users.c
   allocations/life_model.c allocations/life_store.c allocations/life_transaction.c allocations/life_watch.c
   allocations/sites.c allocations/text_fault.c support/alloc_fault.c support/nodes.c)
 target_include_directories(test_allocations PRIVATE ${PROJECT_SOURCE_DIR})
