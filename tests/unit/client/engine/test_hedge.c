@@ -193,36 +193,39 @@ static void who_made_a_read_hedge_is_passed_by_until_it_answers(void **state)
     sherd_engine_forget(e, &op);
 }
 
-/* The slots that small reads among others would ask first, within 5 ms from a full second. */
-static uint32_t favoured_within_5_ms(struct sherd_engine *e, const struct sherd_run *run)
+/* The slots that a small read among others would ask first, if two nodes had long queues. */
+static uint32_t favoured_beside(struct sherd_engine *e, const struct sherd_run *run,
+                                uint32_t queued)
 {
-    struct sherd_peers *peers = sherd_engine_peers(e);
-    const uint64_t now_us = peers->now_us;
+    const struct sherd_partition *p = run->op.partition;
     struct sherd_run fresh = *run;
     uint32_t slots = 0;
 
+    for (uint8_t slot = 0; slot < 6; slot++)
+        if (sherd_slots_has(queued, slot))
+            sherd_peers_of(sherd_engine_peers(e), p->node[slot])->unanswered += 100;
     fresh.op.phase = SHERD_PHASE_IDLE;
     sherd_engine_flow(e)->read_bytes = 1024;
     sherd_engine_pool(e)->active_runs++;
-    for (uint64_t us = 0; us < 5000; us += 100) {
-        peers->now_us = now_us - now_us % 1000000 + us;
-        slots |= favoured_now(e, &fresh);
-    }
+    slots = favoured_now(e, &fresh);
     sherd_engine_pool(e)->active_runs--;
-    peers->now_us = now_us;
+    for (uint8_t slot = 0; slot < 6; slot++)
+        if (sherd_slots_has(queued, slot))
+            sherd_peers_of(sherd_engine_peers(e), p->node[slot])->unanswered -= 100;
     return slots;
 }
 
-static void behind_queues_reads_use_all_links(void **state)
+static void behind_queues_reads_join_the_shortest(void **state)
 {
     struct fixture *f = *state;
     struct sherd_engine *e = sherd_client_engine(f->client);
     struct sherd_op op;
     struct sherd_run *run = read_behind_queues(f, &op);
 
-    assert_int_equal(sherd_slots_count(favoured_within_5_ms(e, run)), 6);
+    assert_int_equal(favoured_beside(e, run, 0x03), 0x3c);
+    assert_int_equal(favoured_beside(e, run, 0x24), 0x1b);
     sherd_engine_hedge(e)->delay_us = SHERD_HEDGE_QUEUES_US - 1;
-    assert_int_equal(sherd_slots_count(favoured_within_5_ms(e, run)), 4);
+    assert_int_equal(favoured_beside(e, run, 0x03), favoured_beside(e, run, 0x24));
     sherd_engine_forget(e, &op);
 }
 
@@ -235,7 +238,7 @@ int main(void)
         ON_CLUSTER(a_read_is_told_whose_answers_are_coming),
         ON_CLUSTER(on_an_idle_link_no_hedge_is_put_off),
         ON_CLUSTER(a_silent_node_does_not_make_reads_look_long),
-        ON_CLUSTER(behind_queues_reads_use_all_links),
+        ON_CLUSTER(behind_queues_reads_join_the_shortest),
         ON_CLUSTER(who_made_a_read_hedge_is_passed_by_until_it_answers),
     };
 
