@@ -15,13 +15,16 @@ expect 2 sherd ns create bad --origin "file://$work/allowed/../other"
 says "'..'"
 for url in "file://$work/other" "file://$work/allowed/missing" s3://unknown; do
     if sherd ns create bad --origin "$url" >"$out" 2>"$err"; then fail "$url is accepted"; fi
-    says 'may not use this origin'
+    case $url in
+    file:*) says "within the servers' origin_dirs" ;;
+    *) says "the servers' origin_credentials" ;;
+    esac
 done
 grep -q "not within the server's origin_dirs" "$cluster"/node-*.log || fail "no reason is logged"
 
 expect 0 sherd ns create bucket --origin s3://known/path
 expect 0 sherd ns create photos --origin "file://$work/allowed/photos"
 if sherd ns set photos --origin "file://$cluster" >"$out" 2>"$err"; then fail "it is changed"; fi
-says 'may not use this origin'
+says "within the servers' origin_dirs"
 expect 0 sherd ns show photos
 prints "$work/allowed/photos"

@@ -5,7 +5,8 @@
 . tests/cluster/gateway/gateway.sh
 
 cluster_up --store disk
-gateway_up --http 127.0.0.1:0
+# The sanitizer would otherwise keep 256 MiB of freed memory.
+ASAN_OPTIONS="$ASAN_OPTIONS:quarantine_size_mb=4" gateway_up --http 127.0.0.1:0
 url=http://127.0.0.1:$HTTP_PORT/v1/namespaces/default/keys/large
 
 head -c 1G /dev/urandom >"$work/value"

@@ -89,8 +89,9 @@ class Server(unittest.TestCase):
         self.assertAlmostEqual(samples(2, "sherd_clock_skew_seconds")[0], 0, delta=2)
 
     def test_2_pages_are_valid_and_complete(self):
-        self.assertEqual(sherd("ns", "set", "default", "--quota", "1GiB"), 0)
+        self.assertEqual(sherd("ns", "set", "default", "--quota", "1GiB", "--hot", "10%"), 0)
         self.until(lambda: samples(0, "sherd_namespace_quota_bytes"), [1 << 30])
+        self.until(lambda: len(samples(0, "sherd_hot_capacity_bytes")), 1)
         shown = set()
         for node in range(len(NODES)):
             page = request(node, "/metrics")[1]
