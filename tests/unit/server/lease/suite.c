@@ -169,13 +169,14 @@ static void test_a_lease_lasts_while_it_is_renewed(void **state)
 
 /* Children */
 
-static int write_for_ever(struct rig *rig, struct sherd_lease *lease)
+/* It gives up in the end, so that a missing fence fails the test instead of hanging it. */
+static int write_until_deposed(struct rig *rig, struct sherd_lease *lease)
 {
-    uint64_t term = 0;
+    uint64_t term = 0, until_us = sherd_clock_now_us() + 2 * (uint64_t)RIG_PATIENCE_US;
     int rc = sherd_lease_acquire(lease, 3, &term);
 
     if (rc < 0) return rc;
-    while (rc != -ESTALE) {
+    while (rc != -ESTALE && sherd_clock_now_us() < until_us) {
         rc = rig_write_number(lease, SHERD_RECORD_MAP, rig->shared->acknowledged + 1);
         if (rc == 0 && ++rig->shared->acknowledged % 8 == 0) sherd_lease_renew(lease);
     }
@@ -187,7 +188,7 @@ static uint64_t take_over_from_writer(struct rig *rig, int signal)
 {
     uint64_t until_us = sherd_clock_now_us() + RIG_PATIENCE_US;
 
-    rig_spawn(rig, 0, write_for_ever);
+    rig_spawn(rig, 0, write_until_deposed);
     while (rig->shared->acknowledged < 3) {
         assert_true(sherd_clock_now_us() < until_us);
         usleep(RIG_POLL_US);
