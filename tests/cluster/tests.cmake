@@ -127,7 +127,7 @@ endif()
 
 # These judge memory, speed or the installed files, which mean nothing under a sanitizer.
 if(NOT SHERD_SANITIZE)
-  add_dependencies(release_tests sherd_static sherd_bench_store)
+  add_dependencies(release_tests sherd sherd_static sherd_node sherd_gateway sherd_bench_store)
   sherd_add_script(cluster installed LABELS release)
   sherd_add_script(cluster limits LABELS release)
   sherd_add_script(cluster held SERIAL TIMEOUT 300 LABELS release)
