@@ -77,6 +77,8 @@ unsigned cluster_find_ports(unsigned count)
         while (n < count && port_is_free(first + n))
             n++;
         if (n == count) return first;
+        /* The ports of earlier clusters stay in TIME_WAIT for a minute. */
+        if (attempt >= 300) test_pause_ms(100);
     }
     test_fail("no %u free ports in a row", count);
 }

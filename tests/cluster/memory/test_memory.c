@@ -1,14 +1,15 @@
 /* test_memory.c - how much memory the servers need for what they hold.
  *
- * Measured where it counts: resident memory of all servers together, less 16 MiB each, 10 s after
- * the last write, over the bytes of the values. Means nothing under a sanitizer: skipped there. */
+ * Measured where it counts: resident memory of all servers together, less 10 MiB each, 10 s after
+ * the last write, over the bytes of the values. The code of the program and its libraries is left
+ * out, because the servers share it. Means nothing under a sanitizer: skipped there. */
 #include <stdio.h>
 #include <unistd.h>
 
 #include "tests/cluster/harness/cluster.h"
 #include "tests/cluster/harness/keys.h"
 
-enum { PAUSE_MS = 10000, CLIENT_MS = 10000, DEPTH = 64, SERVER_MIB = 16 };
+enum { PAUSE_MS = 10000, CLIENT_MS = 10000, DEPTH = 64, SERVER_MIB = 10 };
 
 static const struct row {
     uint32_t value_bytes;
@@ -21,15 +22,15 @@ static const struct row {
 static uint64_t resident_bytes(pid_t pid)
 {
     char path[40];
-    unsigned long long total, resident = 0;
+    unsigned long long total, resident = 0, shared = 0;
     FILE *file;
 
     snprintf(path, sizeof(path), "/proc/%d/statm", (int)pid);
     file = fopen(path, "re");
-    if (file == NULL || fscanf(file, "%llu %llu", &total, &resident) != 2)
+    if (file == NULL || fscanf(file, "%llu %llu %llu", &total, &resident, &shared) != 3)
         test_fail("%s cannot be read", path);
     fclose(file);
-    return resident * (uint64_t)sysconf(_SC_PAGESIZE);
+    return (resident - shared) * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
 static uint64_t resident_of_all(const struct cluster *c)
