@@ -171,7 +171,7 @@ def show_number(number):
     rounded = float(f"{number:.3g}")
     if abs(rounded) >= 100 or isinstance(number, int):
         return f"{rounded:,.0f}"
-    return f"{rounded:.{1 if abs(rounded) >= 10 else 2 if abs(rounded) >= 0.1 else 3}f}"
+    return f"{number:.{1 if abs(rounded) >= 10 else 2 if abs(rounded) >= 0.1 else 3}f}"
 
 
 def show(cell):
