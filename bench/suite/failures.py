@@ -3,7 +3,7 @@
 import contextlib
 
 from harness import Cluster, is_wanted
-from suite.loopback import MEMORY, duration, shape
+from suite.loopback import MEMORY, shape
 
 REBUILT = {"1 KiB": 100000, "1 MiB": 400}
 EMPTIED = "--at", "warmup", "start-empty:3"
@@ -38,7 +38,8 @@ def measure_situations(_stack, options, results):
         with contextlib.ExitStack() as stack:
             cluster = Cluster(stack, options, *MEMORY, "--recovery-rate", limit)
             cluster.bench("load", "--depth", 512, *records)
-            words = "run", "-w", workload, "--target", 1500, *duration(options, 5), *records
+            # Even a quick run must last until its node has been killed and started again.
+            words = "run", "-w", workload, "--target", 1500, "--duration", "3s" if options.quick else "5s", *records
             if faults == TWO_DEAD:
                 for command in faults:
                     cluster.sherd("cluster", *command.split())
