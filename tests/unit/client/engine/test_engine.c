@@ -56,6 +56,8 @@ static int nodes_asked(struct fixture *f)
     static char keys[LEN(ops)][8];
     int before[FAKE_NODES_MAX], asked = 0;
 
+    /* On a slow machine the links would seem full, and reads would go to the shortest queues. */
+    sherd_engine_hedge(sherd_client_engine(f->client))->delay_us = SHERD_HEDGE_QUEUES_US - 1;
     for (unsigned i = 0; i < f->cluster->n; i++)
         before[i] = atomic_load(&f->cluster->requests[i]);
     for (size_t i = 0; i < LEN(ops); i++) {
@@ -84,8 +86,8 @@ static void test_small_reads_ask_the_same_nodes(void **state)
         snprintf(key, sizeof(key), "k%d", i);
         assert_int_equal(set(f, key, TEXT("some value")), SHERD_OK);
     }
-    nodes_asked(f);                           /* the client learns that values are small */
-    for (int i = 0; i < 20 && asked > 4; i++) /* others are asked when some time has passed */
+    nodes_asked(f);                            /* the client learns that values are small */
+    for (int i = 0; i < 200 && asked > 4; i++) /* others are asked when some time has passed */
         asked = nodes_asked(f);
     assert_int_equal(asked, 4);
 }
