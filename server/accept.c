@@ -142,9 +142,11 @@ __attribute__((visibility("default"))) int accept4(int listener, __SOCKADDR_ARG 
     return -1;
 }
 
+/* These two make the system call themselves. Through libc, the thread sanitizer would take libzmq's
+ * reads and writes for ours, without seeing how libzmq orders them. */
 __attribute__((visibility("default"))) ssize_t recv(int fd, void *buffer, size_t size, int flags)
 {
-    ssize_t got = recvfrom(fd, buffer, size, flags, NULL, NULL);
+    ssize_t got = syscall(SYS_recvfrom, fd, buffer, size, flags, NULL, NULL);
 
     if (got < 0 && errno != ECONNRESET) return got;
     if (sherd_handshakes_note_received(&handshakes, fd, buffer, (size_t)MAX(got, 0))) return got;
@@ -155,7 +157,7 @@ __attribute__((visibility("default"))) ssize_t recv(int fd, void *buffer, size_t
 __attribute__((visibility("default"))) ssize_t send(int fd, const void *buffer, size_t size,
                                                     int flags)
 {
-    ssize_t sent = sendto(fd, buffer, size, flags, NULL, 0);
+    ssize_t sent = syscall(SYS_sendto, fd, buffer, size, flags, NULL, 0);
 
     if (sent > 0) sherd_handshakes_note_sent(&handshakes, fd, (size_t)sent);
     return sent;
