@@ -14,6 +14,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#ifdef __SANITIZE_THREAD__
+void __sanitizer_syscall_pre_impl_close(long fd); /* gcc has the hook, but not its header */
+#endif
+
 #include "client/base/clock.h"
 #include "client/base/log.h"
 #include "client/base/loopback.h"
@@ -168,5 +172,8 @@ __attribute__((visibility("default"))) int close(int fd)
     sherd_handshakes_note_closed(&handshakes, fd);
     if (fd >= 0 && fd < COUNTED_FDS && atomic_exchange(&is_counted[fd], false))
         atomic_fetch_sub(connections, 1);
+#ifdef __SANITIZE_THREAD__
+    __sanitizer_syscall_pre_impl_close(fd); /* or the next use of this number looks like a race */
+#endif
     return (int)syscall(SYS_close, fd);
 }
