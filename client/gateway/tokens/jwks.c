@@ -15,10 +15,11 @@ static size_t count_bits(const json_t *number)
 {
     unsigned char bytes[RSA_BITS_MAX / CHAR_BIT + 1];
     const char *text = json_string_value(number);
-    size_t size = 0, first = 0;
+    size_t size = 0, first = 0, digits = text ? strcspn(text, "=") : 0;
 
-    if (!text || sodium_base642bin(bytes, sizeof(bytes), text, strlen(text), "=", &size, NULL,
-                                   sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0)
+    if (digits == 0 || text[digits + strspn(text + digits, "=")] != '\0' ||
+        sodium_base642bin(bytes, sizeof(bytes), text, digits, NULL, &size, NULL,
+                          sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0)
         return 0;
     while (first < size && bytes[first] == 0)
         first++;
@@ -38,6 +39,17 @@ static const char *algorithm_of(const json_t *key)
     return jose_is(type, "EC") && jose_is(json_object_get(key, "crv"), "P-256") ? "ES256" : NULL;
 }
 
+static bool has_private_part(const json_t *key)
+{
+    static const char *const names[] = {"d", "p", "q", "dp", "dq", "qi"};
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+        if (json_object_get(key, names[i])) return true;
+    return false;
+}
+
+/* cjose aborts on some malformed base64url, so every number that it would decode is checked here.
+ */
 static const char *fault_of(const json_t *key)
 {
     const json_t *use = json_object_get(key, "use"), *uses = json_object_get(key, "key_ops");
@@ -48,7 +60,7 @@ static const char *fault_of(const json_t *key)
         return "it is not meant for signatures";
     if (!algorithm || (named && !jose_is(named, algorithm)))
         return "it is for neither RS256 nor ES256";
-    if (json_object_get(key, "d")) return "it includes its private part";
+    if (has_private_part(key)) return "it includes its private part";
     if (strcmp(algorithm, "ES256") == 0) {
         bool is_whole = count_bits(json_object_get(key, "x")) != 0 &&
                         count_bits(json_object_get(key, "y")) != 0;
