@@ -63,6 +63,9 @@ list(APPEND cli_sources
   ${PROJECT_SOURCE_DIR}/client/base/conf_settings.c)
 set_source_files_properties(${cli_sources} PROPERTIES
   COMPILE_OPTIONS "-include;${CMAKE_CURRENT_SOURCE_DIR}/world_names.h")
+if(NOT SHERD_SANITIZE MATCHES "fuzzer") # A replay takes less time than optimizing would.
+  set_property(SOURCE ${cli_sources} APPEND PROPERTY COMPILE_OPTIONS -O0)
+endif()
 sherd_add_fuzz(cli RUNS 1000
   SOURCES cli_cluster.c cli_world.c ${cli_sources} ${PROJECT_SOURCE_DIR}/client/api/version.c
     ${PROJECT_SOURCE_DIR}/client/api/control/where.c

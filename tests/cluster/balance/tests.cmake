@@ -1,5 +1,5 @@
 # sherd rebalance and sherd whatif.
-sherd_add_script(cluster rebalance_commands)
+sherd_add_script(cluster rebalance_commands LONG)
 sherd_add_script(cluster whatif LONG SECONDS 15)
 foreach(action IN ITEMS stop lose)
   sherd_add_command(cluster.whatif_${action} LONG TIMEOUT 900 SECONDS 120
