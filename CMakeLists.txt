@@ -1,6 +1,15 @@
-cmake_minimum_required(VERSION 3.21)
+cmake_minimum_required(VERSION 4.4)
 # The only place with the version.
 project(sherd VERSION 0.1.0 DESCRIPTION "erasure-coded storage cluster and cache" LANGUAGES C)
+
+# sherd is written in C23. Its public headers need only C99.
+set(least_version_GNU 16)
+set(least_version_Clang 22)
+if(CMAKE_C_COMPILER_VERSION VERSION_LESS "${least_version_${CMAKE_C_COMPILER_ID}}")
+  message(FATAL_ERROR "sherd needs GCC ${least_version_GNU} or Clang ${least_version_Clang}, but "
+    "${CMAKE_C_COMPILER} is version ${CMAKE_C_COMPILER_VERSION}. Name another compiler in the "
+    "environment variable CC, and run cmake again with --fresh.")
+endif()
 
 include(GNUInstallDirs)
 option(SHERD_PROGRAMS "build the programs, and not only the library" ${PROJECT_IS_TOP_LEVEL})
@@ -57,7 +66,7 @@ endif()
 
 # How we compile: everything links this, nobody sets global flags.
 add_library(sherd_flags INTERFACE)
-target_compile_features(sherd_flags INTERFACE c_std_11)
+target_compile_features(sherd_flags INTERFACE c_std_23)
 target_compile_definitions(sherd_flags INTERFACE _GNU_SOURCE)
 target_compile_options(sherd_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes

@@ -59,7 +59,7 @@ build_it() {
     # Without the tests' libraries there are no tests to build.
     if pkg-config --exists cmocka; then tests=ON; else tests=OFF; fi
     mkdir -p build
-    { cmake --preset "$preset" -Wno-dev -DBUILD_TESTING=$tests &&
+    { cmake --preset "$preset" -DBUILD_TESTING=$tests &&
         cmake --build --preset "$preset" --target sherd_cli sherd_server sherd_gateway
     } >build/demo.log 2>&1 || {
         tail -n 30 build/demo.log

@@ -8,25 +8,27 @@
 #   conf/install-deps.sh --compare  what building needs, and what bench compares sherd with
 #   ... --check                     installs nothing; prints what is missing, exits 1 if anything is
 #
+# GCC 16, CMake 4.4 and, for the tests, Node.js 26 are newer than Debian 12's, and must be there already.
 # Says nothing when there is nothing to do. Needs root, or sudo, only to install.
 set -eu
 
-build="gcc libc6-dev cmake ninja-build pkg-config libisal-dev libzmq3-dev libczmq-dev libbsd-dev
+build="binutils libc6-dev ninja-build pkg-config libisal-dev libzmq3-dev libczmq-dev libbsd-dev
     libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev libsodium-dev
     liblua5.1-0-dev libmicrohttpd-dev libgnutls28-dev libcjose-dev libssl-dev
     libcurl4-openssl-dev libexpat1-dev libhiredis-dev
     libmosquitto-dev libsqlite3-dev libsystemd-dev
     scdoc dpkg-dev file"
-tests="libcmocka-dev clang clang-format clang-tidy libclang-rt-14-dev spin gcovr git patch
+tests="libcmocka-dev clang-22 clang-format-22 clang-tidy-22 git patch
     e2fsprogs iproute2 nftables" # network namespaces: tests/chaos/run.sh
 # The clients that the gateway must serve, and the servers that it is compared with.
 demo="curl redis-tools libmemcached-tools"
-tests="$tests $demo redis-server memcached nodejs node-redis python3
+tests="$tests $demo redis-server memcached node-redis python3
     python3-redis python3-django python3-django-redis python3-pymemcache python3-jsonschema
     openapi-specification openssl python3-jwt python3-cryptography tcpdump
     prometheus python3-yaml zsh man-db etcd-server etcd-client
     awscli python3-boto3 rclone s3cmd restic"
-long="nginx-light python3-cffi python3-pip python3-setuptools python3-wheel python3-venv
+long="libclang-rt-22-dev spin gcovr
+    nginx-light python3-cffi python3-pip python3-setuptools python3-wheel python3-venv
     chromium chromium-driver python3-selenium fonts-dejavu-core mosquitto mosquitto-clients"
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
 compare="$compare redis-tools libmemcached-tools wrk python3" # for bench/gateway.py

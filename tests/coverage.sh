@@ -42,7 +42,7 @@ finish() {
 }
 
 build() {
-    cmake --preset coverage -Wno-dev -DBUILD_TESTING=ON >"$work/configure.log" 2>&1 || {
+    cmake --preset coverage -DBUILD_TESTING=ON >"$work/configure.log" 2>&1 || {
         cat "$work/configure.log"
         return 1
     }
@@ -148,7 +148,7 @@ while [ $# -gt 0 ]; do
     shift
 done
 for tool in gcc gcovr; do
-    command -v "$tool" >/dev/null || die "no $tool; conf/install-deps.sh --tests installs it"
+    command -v "$tool" >/dev/null || die "no $tool; conf/install-deps.sh --long installs it"
 done
 
 mkdir -p "$work" || exit 2

@@ -46,7 +46,7 @@ stage() { # NAME COMMAND...
 }
 
 build() { # PRESET [OPTION...]
-    cmake --preset "$1" -Wno-dev -DBUILD_TESTING=ON >/dev/null &&
+    cmake --preset "$1" -DBUILD_TESTING=ON >/dev/null &&
         cmake --build --preset "$@" -j "$jobs"
 }
 

@@ -64,7 +64,7 @@ static void measure(const struct shape *shape, unsigned namespaces, unsigned fro
     sherd_sharers_init(&sharers, m->map, m->usable);
     sherd_shares_of(&sharers, m->map->partition_count, K + PARITY, shares);
     for (uint16_t i = 0; i < m->map->node_count; i++) {
-        double share = (double)shares[i] / SHERD_SHARE_SLOT, off = fabs(after[i] - share);
+        double share = (double)shares[i] / (double)SHERD_SHARE_SLOT, off = fabs(after[i] - share);
 
         least += fmax(0, before[i] - share);
         if (share > 0) worst->deviation = fmax(worst->deviation, off / share);

@@ -133,7 +133,7 @@ static int measure(struct comparison *c, struct trial *t, size_t index, size_t r
     const struct engine *e = &engines[index];
     struct meter m = {.lab = c->lab, .place = e->place};
     const struct bench_watcher watcher = {begin_run, go_on, end_run, &m};
-    double(*figures)[BENCH_RUNS_MAX] = t->figures[index];
+    double (*figures)[BENCH_RUNS_MAX] = t->figures[index];
     int code;
 
     t->work.conf = c->confs[index];

@@ -6,7 +6,6 @@
 #ifndef SHERD_BENCH_S3_POOL_H
 #define SHERD_BENCH_S3_POOL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

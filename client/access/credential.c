@@ -58,7 +58,7 @@ __attribute__((format(printf, 3, 4))) static int fail(const struct reader *r, in
     va_list args;
 
     va_start(args, format);
-    vsnprintf(reason, sizeof(reason), format, args); // NOLINT(clang-analyzer-valist.Uninitialized)
+    vsnprintf(reason, sizeof(reason), format, args);
     va_end(args);
     snprintf(r->error, r->error_size, "credential %s: %s", r->path, reason);
     return rc;

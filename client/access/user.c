@@ -6,7 +6,7 @@
 #include "coord/map/namespace.h"
 #include "coord/wire/account.h"
 
-_Static_assert(SHERD_PASSWORD_HASH_SIZE == crypto_hash_sha256_BYTES, "it is a SHA-256 hash");
+static_assert(SHERD_PASSWORD_HASH_SIZE == crypto_hash_sha256_BYTES, "it is a SHA-256 hash");
 
 const char *sherd_role_name(enum sherd_role role)
 {

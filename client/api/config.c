@@ -9,7 +9,7 @@
 #include "client/base/conf_settings.h"
 #include "coord/membership/map_codec.h"
 
-_Static_assert((int)SHERD_CONFIG_CLUSTER == (int)SHERD_NO_NODE, "both stand for the cluster");
+static_assert((int)SHERD_CONFIG_CLUSTER == (int)SHERD_NO_NODE, "both stand for the cluster");
 
 const char *sherd_config_name(size_t index)
 {

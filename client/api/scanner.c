@@ -22,8 +22,8 @@ enum {
     FIRST_RECORDS_MAX = 256,
 };
 
-_Static_assert(((uint64_t)SHERD_DEFAULT_PARTITIONS << HASH_BITS) < UINT64_C(1) << 53,
-               "a double holds each position exactly");
+static_assert(((uint64_t)SHERD_DEFAULT_PARTITIONS << HASH_BITS) < UINT64_C(1) << 53,
+              "a double holds each position exactly");
 
 struct sherd_scanner {
     struct sherd_client *client;

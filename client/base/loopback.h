@@ -3,7 +3,6 @@
 #define SHERD_CLIENT_BASE_LOOPBACK_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 
 static inline bool sherd_is_loopback(const struct sockaddr *address)
 {

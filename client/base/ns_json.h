@@ -11,12 +11,12 @@ static const struct {
     const char *kinds[2], *policies[5], *write_modes[3], *compressions[2], *engines[2];
     const char *tiers[2]; /* from SHERD_NS_DISK on */
 } sherd_ns_words = {
-    .kinds = {"store",  "cache"  },
-    .policies = {"s3fifo", "lru",     "sieve", "lfu", "fifo"},
-    .write_modes = {"none",   "through",      "behind"},
-    .compressions = {"none",   "lz4"},
-    .engines = {"ec",        "raft"           },
-    .tiers = {"disk",        "memory"             },
+    .kinds = {"store", "cache"},
+    .policies = {"s3fifo", "lru", "sieve", "lfu", "fifo"},
+    .write_modes = {"none", "through", "behind"},
+    .compressions = {"none", "lz4"},
+    .engines = {"ec", "raft"},
+    .tiers = {"disk", "memory"},
 };
 
 static inline uint64_t sherd_ns_value_max(const struct sherd_ns *ns)

@@ -7,7 +7,6 @@
 #define SHERD_CLIENT_BASE_ORIGIN_URL_H
 
 #include <sherd/base.h>
-#include <stdbool.h>
 
 #include "coord/base/limits.h"
 

@@ -19,7 +19,6 @@ void sherd_refusals_add(struct sherd_refusals *refusals, const char *format, ...
                                         now_us + (uint64_t)SHERD_REFUSALS_QUIET_MS * 1000))
         return;
     va_start(args, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it misses the va_start(). */
     vsnprintf(text, sizeof(text), format, args);
     va_end(args);
     log_warn("%s (%" PRIu64 " refused so far)", text, count);

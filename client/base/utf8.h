@@ -3,7 +3,6 @@
 #define SHERD_CLIENT_BASE_UTF8_H
 
 #include <sherd/base.h>
-#include <stdbool.h>
 
 static inline bool sherd_is_utf8(struct sherd_bytes text)
 {

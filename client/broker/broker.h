@@ -8,7 +8,6 @@
 
 #include <mosquitto.h>
 #include <mqtt_protocol.h>
-#include <stdbool.h>
 
 /* Each gateway keeps a retained message at sherd/NAME/gateways/ID. */
 #define BROKER_ROOT     "sherd"
@@ -60,7 +59,7 @@ bool broker_init(struct broker *broker, const struct broker_options *options,
 
 struct broker_library {
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is the name of a member */
-#define X(name) __typeof__(mosquitto_##name) *name;
+#define X(name) typeof(mosquitto_##name) *name;
     BROKER_FUNCTION_MAP(X)
 #undef X
 };

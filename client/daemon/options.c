@@ -35,7 +35,6 @@ void sherd_daemon_fail(int code, const char *format, ...)
     va_list arguments;
 
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is started just above. */
     (void)vsnprintf(message, sizeof(message), format, arguments);
     va_end(arguments);
     if (log_is_json()) log_fatal(code, "%s", message);

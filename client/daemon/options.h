@@ -7,7 +7,6 @@
 #ifndef SHERD_CLIENT_DAEMON_OPTIONS_H
 #define SHERD_CLIENT_DAEMON_OPTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "client/base/conf.h"
@@ -82,7 +81,7 @@ int sherd_arguments_load_quietly(const struct sherd_arguments *arguments,
                                  char *error, size_t error_size);
 
 /* Reports why the daemon cannot start, as JSON if the log is, and exits with `code`. */
-_Noreturn void sherd_daemon_fail(int code, const char *format, ...)
+[[noreturn]] void sherd_daemon_fail(int code, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 #endif

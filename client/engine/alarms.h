@@ -8,7 +8,6 @@
 #define SHERD_CLIENT_ENGINE_ALARMS_H
 
 #include <bsd/sys/queue.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

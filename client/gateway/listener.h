@@ -2,8 +2,6 @@
 #ifndef SHERD_CLIENT_GATEWAY_LISTENER_H
 #define SHERD_CLIENT_GATEWAY_LISTENER_H
 
-#include <stdbool.h>
-
 enum { GATEWAY_ADDRESS_SIZE = 128 };
 
 struct gateway_listener {

@@ -6,7 +6,6 @@
 #ifndef SHERD_CLIENT_METRICS_TEXT_H
 #define SHERD_CLIENT_METRICS_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -6,8 +6,6 @@
 #ifndef SHERD_CLIENT_NET_GREETING_H
 #define SHERD_CLIENT_NET_GREETING_H
 
-#include <stdbool.h>
-
 /* Begins to connect to tcp://ADDRESS:PORT, and does not wait. Returns a descriptor, which the
  * caller closes, or -1. */
 int sherd_greeting_ask(const char *address);

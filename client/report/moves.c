@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { EMPTY_SLOT_BYTES = 256 << 10 }; /* moving an empty slot is like copying so much */
+constexpr int EMPTY_SLOT_BYTES = 256 << 10; /* moving an empty slot is like copying so much */
 
 const char *report_moves_state(const struct sherd_rebalance *r)
 {

@@ -22,7 +22,7 @@ static const struct {
     const char *member, *flag;
     unsigned rules; /* that it changes */
 } options[REPORT_NS_OPTIONS] = {
-  /* clang-format off */
+    /* clang-format off */
     [REPORT_NS_ENGINE] = {"engine", "--engine", 0},
     [REPORT_NS_CODE] = {"code", "--code", 0},
     [REPORT_NS_KIND] = {"kind", "--kind", 0},
@@ -40,7 +40,7 @@ static const struct {
     [REPORT_NS_SEARCH] = {"search", "--search", SHERD_NS_SEARCH},
     [REPORT_NS_MAX_VALUE] = {"max_value", "--max-value", SHERD_NS_VALUE_MAX},
     [REPORT_NS_DEFAULT_TTL] = {"default_ttl", "--default-ttl", SHERD_NS_TTL},
-  /* clang-format on */
+    /* clang-format on */
 };
 
 static const char *const switches[] = {"off", "on"};
@@ -60,7 +60,6 @@ refuse(struct report_ns_change *c, enum report_ns_option option, const char *for
     va_list arguments;
 
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is started just above. */
     (void)vsnprintf(c->why + size, sizeof(c->why) - size, format, arguments);
     va_end(arguments);
     return false;

@@ -149,7 +149,6 @@ void report_problems_add(struct report_problems *problems, enum report_problem k
     va_list args;
 
     va_start(args, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it misses the va_start(). */
     vsnprintf(text, sizeof(text), format, args);
     va_end(args);
     for (size_t i = 0; i <= kind; i++)

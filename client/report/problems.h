@@ -6,7 +6,6 @@
 #define SHERD_CLIENT_REPORT_PROBLEMS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "client/report/viewer.h"
 

@@ -6,7 +6,7 @@
 
 #include "coord/base/bytes.h"
 
-_Static_assert(SHERD_ATTRIBUTES_MAX == SHERD_ATTRIBUTES_BYTES_MAX, "nodes take what clients do");
+static_assert(SHERD_ATTRIBUTES_MAX == SHERD_ATTRIBUTES_BYTES_MAX, "nodes take what clients do");
 
 static bool is_large(const struct sherd_meta *meta)
 {

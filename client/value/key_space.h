@@ -9,10 +9,10 @@
 
 #include "coord/map/namespace.h"
 
-_Static_assert(SHERD_RESERVED_KEY_MAX == SHERD_RESERVED_BYTES_MAX, "one limit has two names");
-_Static_assert(SHERD_KEY_PREFIX_BYTES + SHERD_RESERVED_MARK_BYTES + SHERD_RESERVED_KEY_MAX <=
-                   SHERD_KEY_BYTES_MAX,
-               "nodes take the longest reserved key");
+static_assert(SHERD_RESERVED_KEY_MAX == SHERD_RESERVED_BYTES_MAX, "one limit has two names");
+static_assert(SHERD_KEY_PREFIX_BYTES + SHERD_RESERVED_MARK_BYTES + SHERD_RESERVED_KEY_MAX <=
+                  SHERD_KEY_BYTES_MAX,
+              "nodes take the longest reserved key");
 
 static inline bool sherd_ns_is_reserved(uint32_t ns) { return (ns & SHERD_NS_RESERVED) != 0; }
 

@@ -1,6 +1,6 @@
 # cmake -DPROGRAM=PATH -DOUTPUT=FILE -P daemon_listing.cmake
 # Turns the JSON of a daemon's --list-options into the listing that README.md describes.
-cmake_minimum_required(VERSION 3.21)
+cmake_minimum_required(VERSION 4.4)
 execute_process(COMMAND ${PROGRAM} --list-options OUTPUT_VARIABLE json COMMAND_ERROR_IS_FATAL ANY)
 
 # indices(VARIABLE OBJECT MEMBER): the indices of an array, or none if the member is null.

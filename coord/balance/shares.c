@@ -5,8 +5,8 @@
 /* A rate is the share of one unit of weight, with this many more bits after the point. */
 enum { RATE_BITS = 16 };
 
-_Static_assert(SHERD_NODES_MAX <= UINT8_MAX + 1, "a zone's number is one byte");
-_Static_assert(SHERD_PARTITIONS < 1 << 15, "rate * weight must fit 64 bits, and a share 31");
+static_assert(SHERD_NODES_MAX <= UINT8_MAX + 1, "a zone's number is one byte");
+static_assert(SHERD_PARTITIONS < 1 << 15, "rate * weight must fit 64 bits, and a share 31");
 
 void sherd_sharers_init(struct sherd_sharers *sharers, const struct sherd_map *map,
                         const bool *present)

@@ -7,7 +7,6 @@
 #ifndef SHERD_COORD_BASE_CLIENT_ID_H
 #define SHERD_COORD_BASE_CLIENT_ID_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { SHERD_CLIENT_KEY_BYTES = 32 }; /* a CURVE public key */

@@ -8,7 +8,6 @@
 #define SHERD_COORD_BASE_CLUSTER_TIME_H
 
 #include <sherd/base.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,5 +1,6 @@
 #include "coord/ledger/books.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 const char *sherd_ledger_fault_name(enum sherd_ledger_fault fault)
@@ -170,7 +171,7 @@ static int64_t *find_account(struct sherd_books *books, struct sherd_ledger_acco
 
 static void add_to_total(int64_t *total, int64_t amount)
 {
-    if (__builtin_add_overflow(*total, amount, total)) *total = INT64_MAX;
+    if (ckd_add(total, *total, amount)) *total = INT64_MAX;
 }
 
 static enum sherd_ledger_fault enter_transfer(struct sherd_books *books,

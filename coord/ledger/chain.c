@@ -88,7 +88,7 @@ static bool contains_height(struct sherd_bytes blocks, uint64_t height)
 
 static bool is_pinned(const uint8_t *pin, const uint8_t *value)
 {
-    _Static_assert(SHERD_LEDGER_KEY_BYTES == SHERD_LEDGER_HASH_BYTES, "pins have one size");
+    static_assert(SHERD_LEDGER_KEY_BYTES == SHERD_LEDGER_HASH_BYTES, "pins have one size");
 
     return pin == NULL || memcmp(pin, value, SHERD_LEDGER_HASH_BYTES) == 0;
 }

@@ -4,7 +4,6 @@
 #define SHERD_COORD_LEDGER_CRYPTO_H
 
 #include <sherd/base.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -1,12 +1,14 @@
 #include "coord/ledger/price.h"
 
+#include <stdckdint.h>
+
 bool sherd_price_charge(uint64_t price, sherd_wide quantity, uint64_t per, uint64_t *carry,
                         int64_t *credits)
 {
     sherd_wide due;
 
-    if (per == 0 || __builtin_mul_overflow(quantity, price, &due) ||
-        __builtin_add_overflow(due, *carry, &due) || due / per > (sherd_wide)SHERD_CREDITS_MAX)
+    if (per == 0 || ckd_mul(&due, quantity, price) || ckd_add(&due, due, *carry) ||
+        due / per > (sherd_wide)SHERD_CREDITS_MAX)
         return false;
     *credits = (int64_t)(due / per);
     *carry = (uint64_t)(due % per);

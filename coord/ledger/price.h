@@ -8,7 +8,6 @@
 #ifndef SHERD_COORD_LEDGER_PRICE_H
 #define SHERD_COORD_LEDGER_PRICE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Byte-milliseconds need 128 bits: a terabyte overflows 64 bits in five hours. */

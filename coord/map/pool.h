@@ -5,7 +5,6 @@
 #ifndef SHERD_COORD_MAP_POOL_H
 #define SHERD_COORD_MAP_POOL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "coord/base/limits.h"

@@ -40,7 +40,7 @@ void sherd_settings_set(struct sherd_settings *s, enum sherd_setting_id id, uint
 
 void sherd_settings_unset(struct sherd_settings *s, enum sherd_setting_id id)
 {
-    s->given &= (uint16_t) ~(1u << id);
+    s->given &= (uint16_t)~(1u << id);
     s->from_option &= s->given;
     s->values[id] = 0;
 }

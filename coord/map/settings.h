@@ -5,7 +5,6 @@
 #ifndef SHERD_COORD_MAP_SETTINGS_H
 #define SHERD_COORD_MAP_SETTINGS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The numbers are part of the map's format. */

@@ -20,7 +20,6 @@
 #define SHERD_COORD_WIRE_ACCOUNT_H
 
 #include <sherd/base.h>
-#include <stdbool.h>
 
 #include "coord/base/limits.h"
 

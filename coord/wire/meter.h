@@ -7,7 +7,6 @@
 #define SHERD_COORD_WIRE_METER_H
 
 #include <sherd/base.h>
-#include <stdbool.h>
 
 #include "coord/base/limits.h"
 

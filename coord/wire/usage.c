@@ -14,12 +14,12 @@ enum {
     TALLY_BYTES_MAX = sizeof(struct sherd_tally) + 4 + 4,
 };
 
-_Static_assert(HEAD_BYTES + READS_BYTES_MAX + (size_t)SHERD_USAGE_KINDS * TALLY_BYTES_MAX +
-                       SHERD_USAGE_SAMPLES_MAX * sizeof(struct sherd_sampled_key) <=
-                   SHERD_USAGE_BYTES_MAX,
-               "every report fits");
-_Static_assert(SHERD_USAGE_KINDS < 31 && SHERD_OUTCOME_COUNT < 32 && SHERD_LATENCY_BUCKETS < 32,
-               "each has a bit in a mask");
+static_assert(HEAD_BYTES + READS_BYTES_MAX + (size_t)SHERD_USAGE_KINDS * TALLY_BYTES_MAX +
+                      SHERD_USAGE_SAMPLES_MAX * sizeof(struct sherd_sampled_key) <=
+                  SHERD_USAGE_BYTES_MAX,
+              "every report fits");
+static_assert(SHERD_USAGE_KINDS < 31 && SHERD_OUTCOME_COUNT < 32 && SHERD_LATENCY_BUCKETS < 32,
+              "each has a bit in a mask");
 
 const uint32_t sherd_latency_bounds_us[SHERD_LATENCY_BOUNDS] = {
     50,    100,    250,    500,    1000,    2500,    5000,    10000,   25000,

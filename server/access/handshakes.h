@@ -14,7 +14,6 @@
 #define SHERD_SERVER_ACCESS_HANDSHAKES_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "client/base/refusals.h"

@@ -38,13 +38,13 @@ static const struct rule requests[] = {
     [SHERD_STATS] = {"STATS",        SHERD_ROLE_READER, SERVER,    0},
     [SHERD_CONTEXT] = {"CONTEXT",      SHERD_ROLE_READER, SERVER,    0},
     [SHERD_GET_USERS] = {"GET_USERS",    SHERD_ROLE_READER, SERVER,    0},
- /* Its key space is checked with sherd_rights_may_see(). */
+    /* Its key space is checked with sherd_rights_may_see(). */
     [SHERD_LIST_ORDERED] = {"LIST_ORDERED", SHERD_ROLE_READER, NAMESPACE, 0},
- /* A batch of reads with long keys needs credit too. */
+    /* A batch of reads with long keys needs credit too. */
     [SHERD_RESERVE] = {"RESERVE",      SHERD_ROLE_READER, SERVER,    0},
- /* A report on a namespace of others is ignored (server/service/usage/activity.h). */
+    /* A report on a namespace of others is ignored (server/service/usage/activity.h). */
     [SHERD_USAGE] = {"USAGE",        SHERD_ROLE_READER, SERVER,    0},
- /* The accountant checks each action against the sender's role and tenant. */
+    /* The accountant checks each action against the sender's role and tenant. */
     [SHERD_ACCOUNT] = {"ACCOUNT",      SHERD_ROLE_READER, SERVER,    0},
 
     [SHERD_PREPARE] = {"PREPARE",      SHERD_ROLE_WRITER, KEY_WRITE, 0},

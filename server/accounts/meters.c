@@ -1,6 +1,7 @@
 #include "server/accounts/meters.h"
 
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -135,7 +136,7 @@ static uint64_t bytes_of(const struct sherd_meter_result *result)
     uint64_t bytes = 0;
 
     for (uint16_t i = 0; i < result->count; i++)
-        if (__builtin_add_overflow(bytes, result->readings[i].bytes, &bytes)) return UINT64_MAX;
+        if (ckd_add(&bytes, bytes, result->readings[i].bytes)) return UINT64_MAX;
     return bytes;
 }
 

@@ -7,7 +7,6 @@
 #ifndef SHERD_SERVER_CACHE_VICTIMS_H
 #define SHERD_SERVER_CACHE_VICTIMS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "coord/base/limits.h"

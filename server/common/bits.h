@@ -2,7 +2,6 @@
 #ifndef SHERD_SERVER_COMMON_BITS_H
 #define SHERD_SERVER_COMMON_BITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 static inline bool sherd_bit(const uint8_t *bits, uint16_t i) { return bits[i / 8] >> i % 8 & 1; }

@@ -6,7 +6,6 @@
 #define SHERD_SERVER_COMMON_BULLETIN_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 struct sherd_bulletin {

@@ -5,8 +5,6 @@
 #ifndef SHERD_SERVER_COMMON_GUEST_H
 #define SHERD_SERVER_COMMON_GUEST_H
 
-#include <stdbool.h>
-
 /* Before the node starts. It holds for the rest of the process. */
 void sherd_guest_declare(void);
 

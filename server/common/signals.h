@@ -7,7 +7,6 @@
 #define SHERD_SERVER_COMMON_SIGNALS_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "coord/base/limits.h"

@@ -5,7 +5,6 @@
 #define SHERD_SERVER_CONTEXT_CONTEXT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "coord/base/strain.h"
 #include "server/context/sampler.h"

@@ -9,7 +9,6 @@
 #define SHERD_SERVER_ETCD_ETCD_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "client/base/conf.h"

@@ -14,7 +14,6 @@
 
 #include <jansson.h>
 #include <sherd/base.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 json_t *sherd_etcd_bytes(struct sherd_bytes bytes);

@@ -11,7 +11,6 @@
 #define SHERD_SERVER_LEASE_LEASE_H
 
 #include <sherd/base.h>
-#include <stdbool.h>
 
 #include "client/base/conf.h"
 

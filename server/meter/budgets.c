@@ -1,5 +1,6 @@
 #include "server/meter/budgets.h"
 
+#include <stdckdint.h>
 #include <sys/param.h>
 
 #include "coord/ledger/price.h"
@@ -17,7 +18,7 @@ static sherd_wide storage_amount(const struct sherd_meter_budget *prices, sherd_
 {
     sherd_wide amount = 0;
 
-    if (__builtin_mul_overflow(byte_ms, prices->price_mib_hour, &amount)) return AMOUNT_MAX;
+    if (ckd_mul(&amount, byte_ms, prices->price_mib_hour)) return AMOUNT_MAX;
     return MIN(amount, AMOUNT_MAX);
 }
 

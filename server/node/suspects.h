@@ -5,7 +5,6 @@
 #ifndef SHERD_SERVER_NODE_SUSPECTS_H
 #define SHERD_SERVER_NODE_SUSPECTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { SHERD_SUSPECTS_BITS = 12 };

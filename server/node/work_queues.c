@@ -182,7 +182,7 @@ void sherd_work_queues_begin_search(struct sherd_work_queues *queues)
 /* A search may take half an hour, and mostly others have decided what it looks for long before. */
 void sherd_work_queues_continue_search(struct sherd_work_queues *queues)
 {
-    _Static_assert(SHERD_UNDECIDED_SPANS == 64, "a bit for each");
+    static_assert(SHERD_UNDECIDED_SPANS == 64, "a bit for each");
 
     for (unsigned span = 0; span < SHERD_UNDECIDED_SPANS; span++)
         if (!sherd_stores_has_undecided(queues->stores, sherd_store_undecided_clock(span)))

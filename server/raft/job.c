@@ -167,6 +167,7 @@ static void end_with_found(struct sherd_raft_job *job, const json_t *txn,
             .expires_ms = meta.expires_ms,
             .size = meta.size,
             .value = {bytes,             wants_value ? meta.size : 0},
+            /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): set, because rc is 0. */
             .attributes = {bytes + meta.size, size - meta.size           },
         };
         end_with(job, &result);

@@ -27,8 +27,8 @@
 #include "server/upkeep/load.h"
 
 enum { SHERD_SERVICE_GROUP = 32 }; /* requests of a message that are prefetched together */
-_Static_assert((int)SHERD_SERVICE_GROUP <= (int)SHERD_WIRE_KEYS_KEPT,
-               "the reader must keep the keys of a whole group");
+static_assert((int)SHERD_SERVICE_GROUP <= (int)SHERD_WIRE_KEYS_KEPT,
+              "the reader must keep the keys of a whole group");
 
 struct sherd_key_requests {
     const struct sherd_local_clock *clock;

@@ -4,10 +4,8 @@
 #include <string.h>
 
 /* Texts are compared with their padding, which is zero in a loaded configuration. */
-#define FIELD(name, member)                                                                 \
-    {                                                                                       \
-        name, offsetof(struct sherd_conf, member), sizeof(((struct sherd_conf *)0)->member) \
-    }
+#define FIELD(name, member) \
+    {name, offsetof(struct sherd_conf, member), sizeof(((struct sherd_conf *)0)->member)}
 
 static const struct {
     const char *name;

@@ -6,7 +6,6 @@
 #ifndef SHERD_SERVER_UPKEEP_LOAD_H
 #define SHERD_SERVER_UPKEEP_LOAD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/param.h>
 

@@ -8,7 +8,6 @@
 #ifndef SHERD_SERVER_UPKEEP_RELEASE_H
 #define SHERD_SERVER_UPKEEP_RELEASE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Zero it before first use. */

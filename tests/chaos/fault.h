@@ -2,7 +2,6 @@
 #ifndef SHERD_TESTS_CHAOS_FAULT_H
 #define SHERD_TESTS_CHAOS_FAULT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* From CLIENT_KILL to LEAP: nothing that troubles servers. KILL_ALL and RETURN need a store on

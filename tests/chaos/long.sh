@@ -30,7 +30,7 @@ fi
 
 logs=build/chaos
 rm -rf "$logs" && mkdir -p "$logs" || exit 2
-cmake --preset hooks -Wno-dev -DBUILD_TESTING=ON >"$logs/build" && cmake --build --preset hooks >>"$logs/build" || {
+cmake --preset hooks -DBUILD_TESTING=ON >"$logs/build" && cmake --build --preset hooks >>"$logs/build" || {
     cat "$logs/build"
     exit 1
 }

@@ -31,7 +31,7 @@ fi
 if [ -z "${SHERD_BUILD:-}" ]; then
     SHERD_BUILD=build/dev
     mkdir -p build && : >build/chaos.log || exit 2
-    { cmake --preset dev -Wno-dev -DBUILD_TESTING=ON &&
+    { cmake --preset dev -DBUILD_TESTING=ON &&
         cmake --build --preset dev --target test_cluster_chaos; } >build/chaos.log 2>&1 || {
         cat build/chaos.log >&2
         exit 1

@@ -44,7 +44,7 @@ static void write_recipe(int fd, struct sherd_bytes recipe)
     static const struct sherd_ns rules = {.name = "default", .k = 4, .m = 2};
     static const struct sherd_archive_record frame[] = {
         {.kind = SHERD_ARCHIVE_NAMESPACE, .rules = &rules},
-        {.kind = SHERD_ARCHIVE_BEGIN                              },
+        {.kind = SHERD_ARCHIVE_BEGIN},
         {.kind = SHERD_ARCHIVE_END},
     };
     struct sherd_archive_writer writer = {.fd = fd};

@@ -69,7 +69,7 @@ done
 
 build() {
     mkdir -p build || return 1
-    cmake --preset fuzz -Wno-dev -DBUILD_TESTING=ON >build/fuzz.log 2>&1 &&
+    cmake --preset fuzz -DBUILD_TESTING=ON >build/fuzz.log 2>&1 &&
         cmake --build --preset fuzz -j "$jobs" >>build/fuzz.log 2>&1
 }
 

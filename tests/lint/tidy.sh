@@ -33,7 +33,8 @@ export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=0x1000000
 
 # It only computes, so it gives way to the tests with deadlines that run beside it.
 tests/lint/tidy_jobs.py "${SHERD_BUILD:-build/dev}" "$@" |
-    nice -n 19 xargs -r -L 1 -P "${JOBS:-$(nproc)}" clang-tidy --quiet \
+    nice -n 19 xargs -r -L 1 -P "${JOBS:-$(nproc)}" clang-tidy-22 --quiet \
     --header-filter='.*' --warnings-as-errors='-*' \
     --extra-arg=-Xclang --extra-arg=-analyzer-config --extra-arg=-Xclang \
-    --extra-arg=max-nodes=$steps --extra-arg=-fno-caret-diagnostics | report_findings
+    --extra-arg=max-nodes=$steps --extra-arg=-fno-caret-diagnostics --extra-arg=-std=gnu23 |
+    report_findings

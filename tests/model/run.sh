@@ -39,7 +39,7 @@ case ${1:---small} in
 esac
 for tool in spin cc; do
     command -v "$tool" >/dev/null || {
-        echo "run.sh: no $tool; conf/install-deps.sh --tests installs it" >&2
+        echo "run.sh: no $tool; conf/install-deps.sh --long installs it" >&2
         exit 2
     }
 done

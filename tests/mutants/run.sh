@@ -61,7 +61,7 @@ copy_sources() {
 }
 
 configure() {
-    cmake -S "$src" -B "$bld" -G Ninja -Wno-dev -DCMAKE_C_COMPILER=gcc -DBUILD_TESTING=ON \
+    cmake -S "$src" -B "$bld" -G Ninja -DCMAKE_C_COMPILER=gcc -DBUILD_TESTING=ON \
         -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_C_FLAGS_RELWITHDEBINFO='-O2 -DNDEBUG' \
         -DSHERD_WERROR=OFF -DSHERD_LTO=OFF >"$log/configure" 2>&1 || {
         cat "$log/configure"

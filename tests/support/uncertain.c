@@ -18,7 +18,7 @@ static void lose_first_answer(struct sherd_op *op)
 
 int sherd_run(struct sherd_client *c, struct sherd_op *op)
 {
-    __typeof__(sherd_run) *real;
+    typeof(sherd_run) *real;
     int rc;
 
     FIND_REAL(real, "sherd_run");
@@ -29,7 +29,7 @@ int sherd_run(struct sherd_client *c, struct sherd_op *op)
 
 int sherd_run_all(struct sherd_client *c, struct sherd_op *ops, size_t count)
 {
-    __typeof__(sherd_run_all) *real;
+    typeof(sherd_run_all) *real;
     int rc;
 
     FIND_REAL(real, "sherd_run_all");
@@ -40,7 +40,7 @@ int sherd_run_all(struct sherd_client *c, struct sherd_op *ops, size_t count)
 
 int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result)
 {
-    __typeof__(sherd_put_commit) *real;
+    typeof(sherd_put_commit) *real;
     int rc;
 
     FIND_REAL(real, "sherd_put_commit");
@@ -61,7 +61,7 @@ static void on_first_done(struct sherd_op *op)
 
 int sherd_submit(struct sherd_client *c, struct sherd_op *op)
 {
-    __typeof__(sherd_submit) *real;
+    typeof(sherd_submit) *real;
 
     FIND_REAL(real, "sherd_submit");
     if (first_done == NULL && op->kind == SHERD_OP_SET && op->done != NULL) {

@@ -6,7 +6,7 @@
 #include "client/api/nodes.h"
 #include "coord/base/bytes.h"
 
-_Static_assert(SHERD_PRICE_UNCHANGED == SHERD_ACCOUNT_NO_PRICE, "one value has two names");
+static_assert(SHERD_PRICE_UNCHANGED == SHERD_ACCOUNT_NO_PRICE, "one value has two names");
 
 static int ask_with_prices(struct sherd_client *c, struct sherd_account_request *request,
                            const struct sherd_price_list *prices, struct sherd_account_result *out)

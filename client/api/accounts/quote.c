@@ -1,5 +1,6 @@
 /* quote.c - what a value would cost. */
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdio.h>
 
 #include "client/api/accounts/ask.h"
@@ -52,7 +53,7 @@ static int describe(const struct value *value, const struct sherd_tariff *tariff
     struct sherd_ledger_prices whole = tariff->prices;
     struct sherd_ledger_quote quote;
 
-    if (__builtin_mul_overflow(whole.write, writes_of(value->size), &whole.write) ||
+    if (ckd_mul(&whole.write, whole.write, writes_of(value->size)) ||
         !sherd_price_quote(&whole, shard_bytes, value->ttl_ms, &quote))
         return sherd_account_refuse(out, "the price would exceed the greatest balance");
 

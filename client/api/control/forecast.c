@@ -5,7 +5,7 @@
 #include "coord/map/placement.h"
 #include "coord/map/survivors.h"
 
-_Static_assert((int)SHERD_WHATIF_NODES == (int)SHERD_NODES_MAX, "both are indexed by node id");
+static_assert((int)SHERD_WHATIF_NODES == (int)SHERD_NODES_MAX, "both are indexed by node id");
 
 struct scene {
     const struct sherd_survey *survey;

@@ -8,9 +8,9 @@
 #include "client/base/conf_values.h"
 #include "coord/membership/nodes.h"
 
-_Static_assert((int)SHERD_MEMBER_DRAINING == (int)SHERD_NODE_DRAINING &&
-                   (int)SHERD_MEMBER_REMOVED == (int)SHERD_NODE_REMOVED,
-               "the states are those of the map");
+static_assert((int)SHERD_MEMBER_DRAINING == (int)SHERD_NODE_DRAINING &&
+                  (int)SHERD_MEMBER_REMOVED == (int)SHERD_NODE_REMOVED,
+              "the states are those of the map");
 
 static const struct sherd_map *map_of(const struct sherd_client *c)
 {

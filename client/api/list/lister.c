@@ -21,7 +21,7 @@ enum {
     BUILDING_US = 60000000, /* how long a page waits for nodes that build their index */
 };
 
-_Static_assert((int)SHERD_LIST_DELIMITER_MAX == (int)SHERD_ORDERED_DELIMITER_MAX, "limits agree");
+static_assert((int)SHERD_LIST_DELIMITER_MAX == (int)SHERD_ORDERED_DELIMITER_MAX, "limits agree");
 
 struct sherd_lister {
     struct sherd_client *client;

@@ -40,7 +40,7 @@ enum { SERIAL_SIZE = 16, KEY_ID_SIZE = 64, PEM_SIZE = 4096, CLOCK_SKEW_S = 24 * 
     X(privkey_init)
 
 static struct {
-#define X(name) __typeof__(gnutls_x509_##name) *(name);
+#define X(name) typeof(gnutls_x509_##name) *(name);
     X509_FUNCTION_MAP(X)
 #undef X
 } x509;

@@ -6,8 +6,6 @@
 #ifndef SHERD_CLIENT_CLI_ACCESS_CERTIFICATES_H
 #define SHERD_CLIENT_CLI_ACCESS_CERTIFICATES_H
 
-#include <stdbool.h>
-
 struct cli_authority;
 
 #define CLI_NO_GNUTLS "cannot load libgnutls.so.30 to make certificates; install libgnutls30"

@@ -10,7 +10,7 @@
 
 enum { AWAIT_MS = 2000 };
 
-_Static_assert((int)SHERD_USER_NS_MAX <= (int)SHERD_NS_MAX, "the options keep as many");
+static_assert((int)SHERD_USER_NS_MAX <= (int)SHERD_NS_MAX, "the options keep as many");
 
 /* One run of a command. */
 struct change {

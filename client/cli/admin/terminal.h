@@ -7,7 +7,6 @@
 #define SHERD_CLIENT_CLI_ADMIN_TERMINAL_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <termios.h>

@@ -25,7 +25,7 @@ struct step_head {
     uint32_t verb, key_size, value_size;
 };
 
-static const char magic[8] = "sherdtx2";
+[[gnu::nonstring]] static const char magic[8] = "sherdtx2";
 
 /* Zeroed first, for memcmp. */
 static int fill_head(const struct cli *cli, struct head *head)

@@ -86,7 +86,7 @@ static bool open_link(struct discovery *d, const struct broker *broker, uint64_t
     struct itimerval earlier;
     struct itimerval timer = {
         .it_value = {(time_t)(timeout_ms / 1000), (suseconds_t)(timeout_ms % 1000 * 1000)},
-        .it_interval = {.tv_usec = POLL_MS * 1000L                          }, /* for the host's further addresses */
+        .it_interval = {.tv_usec = POLL_MS * 1000L}, /* for the host's further addresses */
     };
 
     sigaction(SIGALRM, &action, &before);

@@ -4,7 +4,6 @@
 #ifndef SHERD_CLIENT_CLI_LOCAL_TEXT_FILE_H
 #define SHERD_CLIENT_CLI_LOCAL_TEXT_FILE_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /* A text that is printed to `out`, and then becomes a file as by cli_private_file_write(). */

@@ -8,8 +8,8 @@
 
 enum { REPORT_US = 1000000 };
 
-_Static_assert((int)SHERD_USAGE_TAKE == (int)SHERD_OP_TAKE, "the kinds begin with the public ones");
-_Static_assert((int)SHERD_USAGE_SOURCES == (int)SHERD_READ_SOURCES, "each source has a count");
+static_assert((int)SHERD_USAGE_TAKE == (int)SHERD_OP_TAKE, "the kinds begin with the public ones");
+static_assert((int)SHERD_USAGE_SOURCES == (int)SHERD_READ_SOURCES, "each source has a count");
 
 void sherd_reporter_fini(struct sherd_reporter *r)
 {

@@ -102,8 +102,9 @@ static bool are_all_well(const struct sherd_env_builder *b)
 {
     if (!b->current->map || b->current->ref->has_earlier_lives) return false;
     for (uint16_t node = 0; node < b->current->map->node_count; node++) {
-        const struct sherd_peer *peer = sherd_peers_of(b->peers, node);
         if (!sherd_map_counts_node(b->current->map, node)) continue;
+
+        const struct sherd_peer *peer = sherd_peers_of(b->peers, node);
         if (!sherd_peer_is_reachable(peer, false) || peer->slow || peer->overdue || peer->is_busy ||
             peer->incarnation != b->current->map->nodes[node].incarnation)
             return false;

@@ -7,8 +7,7 @@
 #include "client/value/key_space.h"
 #include "client/value/value.h"
 
-_Static_assert(SHERD_RAFT_VALUE_MAX == SHERD_RAFT_VALUE_BYTES_MAX,
-               "the public limit is the nodes'");
+static_assert(SHERD_RAFT_VALUE_MAX == SHERD_RAFT_VALUE_BYTES_MAX, "the public limit is the nodes'");
 
 typedef void result_handler(void *context, const struct sherd_raft_result *result);
 

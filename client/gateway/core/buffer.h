@@ -5,7 +5,6 @@
 
 #include <sherd/base.h>
 #include <stdarg.h>
-#include <stdbool.h>
 
 struct gateway_buffer {
     char *data;

@@ -1,7 +1,6 @@
 #include "client/gateway/core/connection.h"
 
 #include <errno.h>
-#include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>

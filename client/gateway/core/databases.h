@@ -7,7 +7,6 @@
 #define SHERD_CLIENT_GATEWAY_CORE_DATABASES_H
 
 #include <sherd/base.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define GATEWAY_DATABASE_MARK "\377redisdb"

@@ -5,7 +5,6 @@
 #define SHERD_CLIENT_GATEWAY_CORE_LIMITS_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #define SHERD_CLIENT_GATEWAY_CORE_TLS_H
 
 #include <gnutls/abstract.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define GATEWAY_TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-RSA:-SHA1"

@@ -1,8 +1,8 @@
-/* GET /openapi.json. The build turns the document into the list of bytes that is included here. */
+/* GET /openapi.json. */
 #include "client/gateway/http/routes.h"
 
 static unsigned char document[] = {
-#include <openapi.inc>
+#embed "openapi.json"
 };
 
 static void run(struct http_request *r)

@@ -353,11 +353,11 @@ static void rollback(struct http_request *r)
     if (take_transaction(r)) reply_success(r);
 }
 
-#define HANDLER(function, has_body)                                                          \
-    {                                                                                        \
-        .state_size = sizeof(struct operation), .takes_json = (has_body), .run = (function), \
-        .fini = fini                                                                         \
-    }
+#define HANDLER(function, has_body)          \
+    {.state_size = sizeof(struct operation), \
+     .takes_json = (has_body),               \
+     .run = (function),                      \
+     .fini = fini}
 
 const struct http_handler http_batch_get = HANDLER(batch_get, true);
 const struct http_handler http_batch_put = HANDLER(batch_put, true);

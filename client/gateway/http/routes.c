@@ -31,7 +31,7 @@ static const struct route {
     enum sherd_role role;
     const char *kind; /* its label in the metrics */
 } routes[] = {
-  /* clang-format off */
+    /* clang-format off */
     {"GET",    NAMESPACE "/keys/{key}", "key",                 &http_get_value,
      SCOPE_KEY, SHERD_ROLE_READER, "get_value"},
     {"PUT",    NAMESPACE "/keys/{key}", "key ttl keep",        &http_put_value,
@@ -154,7 +154,7 @@ static const struct route {
      SCOPE_PUBLIC, SHERD_ROLE_NONE, "get_dashboard"},
     {"GET",    "/dashboard/{key}",      "",                    &http_get_dashboard,
      SCOPE_PUBLIC, SHERD_ROLE_NONE, "get_dashboard"},
-  /* clang-format on */
+    /* clang-format on */
 };
 
 static bool is_on_unix_socket(const struct http_request *r)

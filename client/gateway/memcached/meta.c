@@ -12,7 +12,7 @@
 
 /* As in memcached, a command ignores the flags that only other commands use. */
 static const char known_flags[] = "bcfhklqstuvCDFIJLMNOPRT";
-_Static_assert(sizeof(known_flags) <= MEMCACHED_META_FLAGS_MAX, "each flag may be given once");
+static_assert(sizeof(known_flags) <= MEMCACHED_META_FLAGS_MAX, "each flag may be given once");
 
 static bool is_one_of(char letter, const char *letters)
 {

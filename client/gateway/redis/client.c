@@ -232,28 +232,28 @@ static void client_info(struct redis_call *call)
 }
 
 static const struct redis_command client_subcommands[] = {
-    {"client|setname",                           client_setname, 3, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
-    {"client|getname",                                         client_getname, 2, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
-    {"client|id",                                          client_id, 2, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
-    {"client|setinfo",client_setinfo, 4, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
+    {"client|setname", client_setname, 3, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
+    {"client|getname", client_getname, 2, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
+    {"client|id", client_id, 2, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
+    {"client|setinfo", client_setinfo, 4, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
     {"client|info", client_info, 2, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
-    {0                               },
+    {0},
 };
 
 static const struct redis_command acl_subcommands[] = {
     {"acl|whoami", acl_whoami, 2, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
-    {0          },
+    {0},
 };
 
 const struct redis_command redis_client_commands[] = {
-    {"ping",                                                    ping, -1, .flags = REDIS_ANY_USER},
-    {"echo",                                                       echo, 2, .flags = REDIS_ANY_USER},
-    {"select",                                                         select_database, 2, .flags = REDIS_ANY_USER},
-    {"quit",quit, -1, .flags = REDIS_NO_AUTH | REDIS_CONTROL | REDIS_NO_SCRIPT},
-    {"reset",                                  reset, 1, .flags = REDIS_NO_AUTH | REDIS_CONTROL | REDIS_NO_SCRIPT},
-    {"auth",                                                  auth, -2, .flags = REDIS_NO_AUTH | REDIS_NO_SCRIPT},
-    {"hello",                                                        hello, -1, .flags = REDIS_NO_AUTH | REDIS_NO_SCRIPT},
-    {"client",                                                         .arity = -2, .subcommands = client_subcommands},
-    {"acl",                                                       .arity = -2, .subcommands = acl_subcommands},
+    {"ping", ping, -1, .flags = REDIS_ANY_USER},
+    {"echo", echo, 2, .flags = REDIS_ANY_USER},
+    {"select", select_database, 2, .flags = REDIS_ANY_USER},
+    {"quit", quit, -1, .flags = REDIS_NO_AUTH | REDIS_CONTROL | REDIS_NO_SCRIPT},
+    {"reset", reset, 1, .flags = REDIS_NO_AUTH | REDIS_CONTROL | REDIS_NO_SCRIPT},
+    {"auth", auth, -2, .flags = REDIS_NO_AUTH | REDIS_NO_SCRIPT},
+    {"hello", hello, -1, .flags = REDIS_NO_AUTH | REDIS_NO_SCRIPT},
+    {"client", .arity = -2, .subcommands = client_subcommands},
+    {"acl", .arity = -2, .subcommands = acl_subcommands},
     {0},
 };

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <math.h>
 #include <sherd/attributes.h>
+#include <stdckdint.h>
 
 #include "client/gateway/core/databases.h"
 
@@ -87,8 +88,7 @@ bool redis_database_argument(struct redis_call *call, size_t index, unsigned *ou
 
 bool redis_add_integers(struct redis_call *call, int64_t a, int64_t b, int64_t *sum)
 {
-    return !__builtin_add_overflow(a, b, sum) ||
-           refuse(call, "ERR increment or decrement would overflow");
+    return !ckd_add(sum, a, b) || refuse(call, "ERR increment or decrement would overflow");
 }
 
 bool redis_add_floats(struct redis_call *call, long double a, long double b, long double *sum)

@@ -1,5 +1,6 @@
 #include "client/gateway/redis/expiry.h"
 
+#include <stdckdint.h>
 #include <sys/param.h>
 
 #include "client/gateway/redis/table.h"
@@ -16,8 +17,8 @@ bool redis_time_argument(struct redis_call *call, size_t index, unsigned form, i
 
     if (!redis_integer_argument(call, index, &number)) return false;
     if ((number > 0 || !(form & REDIS_TIME_POSITIVE)) &&
-        !__builtin_mul_overflow(number, (form & REDIS_TIME_SECONDS) ? SECOND_MS : 1, at_ms) &&
-        !__builtin_add_overflow(*at_ms, base_ms, at_ms))
+        !ckd_mul(at_ms, number, (form & REDIS_TIME_SECONDS) ? SECOND_MS : 1) &&
+        !ckd_add(at_ms, *at_ms, base_ms))
         return true;
     redis_write_error(call->out, "ERR invalid expire time in '%s' command", call->command->name);
     return false;
@@ -110,14 +111,14 @@ static void expiretime(struct redis_call *call) { write_expiry(call, 0, SECOND_M
 static void pexpiretime(struct redis_call *call) { write_expiry(call, 0, 1); }
 
 const struct redis_command redis_expiry_commands[] = {
-    {"expire",               expire, -3, 1, 1, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
-    {"pexpire",                    pexpire, -3, 1, 1, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
-    {"expireat",                     expireat, -3, 1, 1, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
-    {"pexpireat",    pexpireat, -3, 1, 1, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
-    {"persist",                      persist, 2, 1, 1, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
-    {"ttl",ttl, 2, 1, 1, 1, .need = GATEWAY_NEED_META},
-    {"pttl",                     pttl, 2, 1, 1, 1, .need = GATEWAY_NEED_META},
-    {"expiretime",                     expiretime, 2, 1, 1, 1, .need = GATEWAY_NEED_META},
+    {"expire", expire, -3, 1, 1, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
+    {"pexpire", pexpire, -3, 1, 1, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
+    {"expireat", expireat, -3, 1, 1, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
+    {"pexpireat", pexpireat, -3, 1, 1, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
+    {"persist", persist, 2, 1, 1, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
+    {"ttl", ttl, 2, 1, 1, 1, .need = GATEWAY_NEED_META},
+    {"pttl", pttl, 2, 1, 1, 1, .need = GATEWAY_NEED_META},
+    {"expiretime", expiretime, 2, 1, 1, 1, .need = GATEWAY_NEED_META},
     {"pexpiretime", pexpiretime, 2, 1, 1, 1, .need = GATEWAY_NEED_META},
-    {0            },
+    {0},
 };

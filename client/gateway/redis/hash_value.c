@@ -13,7 +13,7 @@ enum { FORMAT = 1 };
 /* The seed is secret, so that a client cannot choose names that collide. */
 static uint64_t hash_of(struct sherd_bytes name)
 {
-    static _Thread_local uint64_t seed;
+    static thread_local uint64_t seed;
 
     if (seed == 0) arc4random_buf(&seed, sizeof(seed));
     return XXH3_64bits_withSeed(name.data, name.size, seed);

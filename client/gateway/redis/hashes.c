@@ -316,10 +316,8 @@ static void hlen(struct redis_call *call) { with_hash(call, tell_length); }
 static void hgetall(struct redis_call *call) { with_hash(call, tell_all); }
 static void hkeys_or_hvals(struct redis_call *call) { with_hash(call, tell_column); }
 
-#define HASH_COMMAND(name, run, arity, flags)                            \
-    {                                                                    \
-        name, run, arity, 1, 1, 1, GATEWAY_NEED_VALUE, flags, NULL, NULL \
-    }
+#define HASH_COMMAND(name, run, arity, flags) \
+    {name, run, arity, 1, 1, 1, GATEWAY_NEED_VALUE, flags, NULL, NULL}
 
 const struct redis_command redis_hash_commands[] = {
     HASH_COMMAND("hset", hset, -4, REDIS_WRITES),

@@ -121,14 +121,14 @@ static void move(struct redis_call *call)
 }
 
 const struct redis_command redis_key_commands[] = {
-    {"del",                                    del, -2, 1, -1, 1, GATEWAY_NEED_META, .flags = REDIS_WRITES | REDIS_MAY_SPLIT},
-    {"unlink",                                      del, -2, 1, -1, 1, GATEWAY_NEED_META, .flags = REDIS_WRITES | REDIS_MAY_SPLIT},
-    {"exists",                                      exists, -2, 1, -1, 1, .need = GATEWAY_NEED_META},
-    {"touch",                       exists, -2, 1, -1, 1, .need = GATEWAY_NEED_META},
-    {"type",                                        type, 2, 1, 1, 1, .need = GATEWAY_NEED_VALUE},
-    {"rename",rename_key, 3, 1, 2, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
-    {"renamenx",                                       renamenx, 3, 1, 2, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
-    {"copy",                                       copy, -3, 1, 2, 1, GATEWAY_NEED_VALUE, REDIS_WRITES, .plan = plan_copy},
+    {"del", del, -2, 1, -1, 1, GATEWAY_NEED_META, .flags = REDIS_WRITES | REDIS_MAY_SPLIT},
+    {"unlink", del, -2, 1, -1, 1, GATEWAY_NEED_META, .flags = REDIS_WRITES | REDIS_MAY_SPLIT},
+    {"exists", exists, -2, 1, -1, 1, .need = GATEWAY_NEED_META},
+    {"touch", exists, -2, 1, -1, 1, .need = GATEWAY_NEED_META},
+    {"type", type, 2, 1, 1, 1, .need = GATEWAY_NEED_VALUE},
+    {"rename", rename_key, 3, 1, 2, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
+    {"renamenx", renamenx, 3, 1, 2, 1, GATEWAY_NEED_VALUE, .flags = REDIS_WRITES},
+    {"copy", copy, -3, 1, 2, 1, GATEWAY_NEED_VALUE, REDIS_WRITES, .plan = plan_copy},
     {"move", move, 3, 1, 1, 1, GATEWAY_NEED_VALUE, REDIS_WRITES, .plan = plan_move},
-    {0                                },
+    {0},
 };

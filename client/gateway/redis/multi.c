@@ -292,10 +292,10 @@ static void exec(struct redis_call *call)
 }
 
 const struct redis_command redis_multi_commands[] = {
-    {"multi",                                                    open_multi, 1, .flags = REDIS_ANY_USER | REDIS_CONTROL | REDIS_NO_SCRIPT},
-    {"exec",                                                         exec, 1, .flags = REDIS_ANY_USER | REDIS_CONTROL | REDIS_NO_SCRIPT},
-    {"discard",                                                          discard, 1, .flags = REDIS_ANY_USER | REDIS_CONTROL | REDIS_NO_SCRIPT},
-    {"watch",watch, -2, 1, -1, 1, GATEWAY_NEED_META, .flags = REDIS_CONTROL | REDIS_NO_SCRIPT},
+    {"multi", open_multi, 1, .flags = REDIS_ANY_USER | REDIS_CONTROL | REDIS_NO_SCRIPT},
+    {"exec", exec, 1, .flags = REDIS_ANY_USER | REDIS_CONTROL | REDIS_NO_SCRIPT},
+    {"discard", discard, 1, .flags = REDIS_ANY_USER | REDIS_CONTROL | REDIS_NO_SCRIPT},
+    {"watch", watch, -2, 1, -1, 1, GATEWAY_NEED_META, .flags = REDIS_CONTROL | REDIS_NO_SCRIPT},
     {"unwatch", unwatch, 1, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
-    {0                                                 },
+    {0},
 };

@@ -2,6 +2,7 @@
 #include <bsd/stdlib.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -225,8 +226,8 @@ static bool parse_cursor(struct sherd_bytes text, uint64_t *out)
     const char *digits = text.data;
 
     for (size_t i = 0; i < text.size; i++)
-        if (digits[i] < '0' || digits[i] > '9' || __builtin_mul_overflow(*out, 10, out) ||
-            __builtin_add_overflow(*out, digits[i] - '0', out))
+        if (digits[i] < '0' || digits[i] > '9' || ckd_mul(out, *out, 10) ||
+            ckd_add(out, *out, digits[i] - '0'))
             return false;
     return true;
 }
@@ -309,13 +310,13 @@ static void flushdb(struct redis_call *call) { flush(call, (int)call->client->da
 static void flushall(struct redis_call *call) { flush(call, GATEWAY_ALL_DATABASES); }
 
 const struct redis_command redis_scan_commands[] = {
-    {"scan",                                                   scan, -2, .flags = REDIS_ANY_USER | REDIS_ALONE | REDIS_NO_SCRIPT},
-    {"keys",                                                      keys, 2, .flags = REDIS_ANY_USER | REDIS_ALONE | REDIS_NO_SCRIPT},
-    {"dbsize",                                                        dbsize, 1, .flags = REDIS_ANY_USER | REDIS_ALONE | REDIS_NO_SCRIPT},
-    {"randomkey",randomkey, 1, .flags = REDIS_ANY_USER | REDIS_ALONE | REDIS_NO_SCRIPT},
+    {"scan", scan, -2, .flags = REDIS_ANY_USER | REDIS_ALONE | REDIS_NO_SCRIPT},
+    {"keys", keys, 2, .flags = REDIS_ANY_USER | REDIS_ALONE | REDIS_NO_SCRIPT},
+    {"dbsize", dbsize, 1, .flags = REDIS_ANY_USER | REDIS_ALONE | REDIS_NO_SCRIPT},
+    {"randomkey", randomkey, 1, .flags = REDIS_ANY_USER | REDIS_ALONE | REDIS_NO_SCRIPT},
     {"flushdb", flushdb, -1,
      .flags = REDIS_ALL_KEYS | REDIS_ALONE | REDIS_NO_SCRIPT | REDIS_WRITES},
-    {"flushall",                                                 flushall, -1,
+    {"flushall", flushall, -1,
      .flags = REDIS_ALL_KEYS | REDIS_ALONE | REDIS_NO_SCRIPT | REDIS_WRITES},
-    {0                                                      },
+    {0},
 };

@@ -208,21 +208,21 @@ static void wait_for_replicas(struct redis_call *call)
 
 static const struct redis_command command_subcommands[] = {
     {"command|count", command_count, 2, .flags = REDIS_ANY_USER},
-    {"command|docs",              command_docs, -2, .flags = REDIS_ANY_USER},
-    {"command|info",               command_info, -2, .flags = REDIS_ANY_USER},
+    {"command|docs", command_docs, -2, .flags = REDIS_ANY_USER},
+    {"command|info", command_info, -2, .flags = REDIS_ANY_USER},
     {0},
 };
 
 static const struct redis_command config_subcommands[] = {
     {"config|get", config_get, -3, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
-    {0         },
+    {0},
 };
 
 const struct redis_command redis_server_commands[] = {
-    {"command",                          command_info, -1, .subcommands = command_subcommands, .flags = REDIS_ANY_USER},
-    {"config",                                .arity = -2, .subcommands = config_subcommands},
-    {"info",           info, -1, .flags = REDIS_ANY_USER},
-    {"time",                           server_time, 1, .flags = REDIS_ANY_USER},
+    {"command", command_info, -1, .subcommands = command_subcommands, .flags = REDIS_ANY_USER},
+    {"config", .arity = -2, .subcommands = config_subcommands},
+    {"info", info, -1, .flags = REDIS_ANY_USER},
+    {"time", server_time, 1, .flags = REDIS_ANY_USER},
     {"wait", wait_for_replicas, 3, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
-    {0                            },
+    {0},
 };

@@ -3,7 +3,6 @@
 #define SHERD_CLIENT_GATEWAY_REDIS_TEXT_H
 
 #include <sherd/base.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { REDIS_FLOAT_TEXT_SIZE = 5 << 10 };

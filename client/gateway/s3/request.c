@@ -167,7 +167,6 @@ bool s3_fail_with(struct s3_request *r, enum s3_error error, const char *format,
     va_list arguments;
 
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it is started just above. */
     (void)vsnprintf(message, sizeof(message), format, arguments);
     va_end(arguments);
     return s3_fail_refusal(

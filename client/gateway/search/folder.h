@@ -3,7 +3,6 @@
 #define SHERD_CLIENT_GATEWAY_SEARCH_FOLDER_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 struct search_folder {
     char path[PATH_MAX]; /* empty while it is closed */

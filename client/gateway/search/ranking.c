@@ -8,7 +8,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { WEIGHT_UNIT = 24, POSITION_NUMBERS = 5, NUMBER_DIGITS_MAX = 15 };
+enum { POSITION_NUMBERS = 5, NUMBER_DIGITS_MAX = 15 };
+constexpr int WEIGHT_UNIT = 24;
 
 static const double saturation = 1.2, length_share = 0.75; /* BM25's k1 and b */
 

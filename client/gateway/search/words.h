@@ -4,7 +4,6 @@
 
 #include <sherd/base.h>
 #include <sqlite3.h>
-#include <stdbool.h>
 
 #define SEARCH_TOKENIZER "unicode61 remove_diacritics 2"
 

@@ -4,7 +4,6 @@
 
 #include <jansson.h>
 #include <sherd/base.h>
-#include <stdbool.h>
 #include <string.h>
 
 /* Refuses repeated members, and strings with a zero byte. */

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <sherd/sherd.h>
+#include <stdckdint.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/param.h>
@@ -36,9 +37,7 @@ bool http_parse_number(struct sherd_bytes text, uint64_t *out)
     *out = 0;
     for (size_t i = 0; i < text.size; i++) {
         if (!isdigit(digits[i])) return false;
-        if (__builtin_mul_overflow(*out, 10, out) ||
-            __builtin_add_overflow(*out, digits[i] - '0', out))
-            *out = UINT64_MAX;
+        if (ckd_mul(out, *out, 10) || ckd_add(out, *out, digits[i] - '0')) *out = UINT64_MAX;
     }
     return text.size != 0;
 }

@@ -16,7 +16,7 @@ enum {
     SHARD_BYTES_MAX = 2 * SHERD_CODED_BYTES_MAX, /* far above a whole value with its padding */
 };
 
-_Static_assert(SHERD_STORED_RECORD_BYTES_MAX <= UINT16_MAX, "a record's size is a u16");
+static_assert(SHERD_STORED_RECORD_BYTES_MAX <= UINT16_MAX, "a record's size is a u16");
 
 void sherd_image_write_header(struct sherd_stream *s, const struct sherd_image_header *h)
 {
@@ -51,7 +51,10 @@ void sherd_image_read_header(struct sherd_stream *s, struct sherd_image_header *
         sherd_stream_fail(s, -EBADMSG);
     if (s->error < 0) return;
     out->memory = malloc(state_size + map_size);
-    if (!out->memory) sherd_stream_fail(s, -ENOMEM);
+    if (!out->memory) {
+        sherd_stream_fail(s, -ENOMEM);
+        return;
+    }
     if (!sherd_stream_read(s, out->memory, state_size + map_size)) return;
     out->state = (struct sherd_bytes){out->memory, state_size};
     out->map = (struct sherd_bytes){(uint8_t *)out->memory + state_size, map_size};

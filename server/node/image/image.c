@@ -108,7 +108,7 @@ void sherd_image_save(struct sherd_metadata *m, const struct sherd_conf *conf)
     struct sherd_image_header header = {
         .bytes = stats_of(m).bytes,
         .state = {state, sherd_metadata_encode(m, state)},
-        .map = {m->map,     m->map_size                      },
+        .map = {m->map, m->map_size},
     };
     struct paths paths;
     int rc = check_space(conf->state_dir, header.bytes);

@@ -9,7 +9,6 @@
 #define SHERD_SERVER_NODE_IMAGE_STREAM_H
 
 #include <sherd/base.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sherd_stream {

@@ -5,7 +5,6 @@
 #ifndef SHERD_SERVER_NODE_MOVE_DIRTY_H
 #define SHERD_SERVER_NODE_MOVE_DIRTY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { SHERD_DIRTY_MAX = 1 << 16 };

@@ -15,10 +15,7 @@ enum {
     REDIS = 1 << SHERD_SCHEME_REDIS,
 };
 
-#define FIELD(name, schemes)                                            \
-    {                                                                   \
-#name, offsetof(struct sherd_origin_credentials, name), schemes \
-    }
+#define FIELD(name, schemes) {#name, offsetof(struct sherd_origin_credentials, name), schemes}
 
 static const struct field {
     const char *name;

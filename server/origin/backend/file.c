@@ -213,6 +213,7 @@ static bool write_file(struct folder *folder, struct sherd_driver_call *call,
     (void)snprintf(temporary, sizeof(temporary), TEMPORARY "%016" PRIx64, number);
 
     mode_t mode = place->mode != 0 ? place->mode & 0777 : 0666;
+    /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): find() has opened the parent. */
     int fd = openat(place->parent, temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
 
     if (fd < 0) return fail(call, "create a file", errno);

@@ -1,9 +1,9 @@
 #include "server/service/usage/hot_keys.h"
 
-#include <stdbool.h>
 #include <string.h>
 
-enum { STEP_MS = 100, STEPS_MAX = 1200 }; /* after so many steps nothing is left */
+constexpr uint64_t STEP_MS = 100;
+constexpr uint64_t STEPS_MAX = 1200; /* after so many steps nothing is left */
 
 #define FADING         0.02 /* the part of all uses that is forgotten in each step */
 #define PER_SECOND_MIN 0.1

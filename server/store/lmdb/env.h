@@ -7,7 +7,6 @@
 #define SHERD_SERVER_STORE_LMDB_ENV_H
 
 #include <lmdb.h>
-#include <stdbool.h>
 
 #include "coord/base/bytes.h"
 #include "server/store/lmdb/folder.h"

@@ -10,7 +10,6 @@
 #ifndef SHERD_SERVER_STORE_LMDB_SEGMENTS_H
 #define SHERD_SERVER_STORE_LMDB_SEGMENTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/uio.h>
 

@@ -4,6 +4,9 @@
 
 #if __has_include(<sanitizer/asan_interface.h>)
 #include <sanitizer/asan_interface.h>
+#if __has_attribute(access) /* Without this, gcc warns that it reads uninitialized memory. */
+[[gnu::access(none, 1)]] void __asan_poison_memory_region(void const volatile *at, size_t size);
+#endif
 #else
 #define ASAN_POISON_MEMORY_REGION(at, size)   ((void)(at), (void)(size))
 #define ASAN_UNPOISON_MEMORY_REGION(at, size) ((void)(at), (void)(size))

@@ -41,14 +41,14 @@ runs() { # PROGRAM
         $(pkg-config --cflags --libs sherd) -Wl,-rpath,"$libdir"
     expect 0 cc -o "$work/static" "$work/prog.c" \
         $(pkg-config --static --cflags --libs sherd | sed 's/-lsherd/-l:libsherd.a/')
-    expect 0 clang -x c++ -std=c++11 -Wall -Wextra -Wpedantic -Werror -fsyntax-only \
+    expect 0 clang-22 -x c++ -std=c++11 -Wall -Wextra -Wpedantic -Werror -fsyntax-only \
         $(pkg-config --cflags sherd) "$prefix/include/sherd/sherd.h"
 }
 runs "$work/shared"
 runs "$work/static"
 
 cat >"$work/CMakeLists.txt" <<'END'
-cmake_minimum_required(VERSION 3.21)
+cmake_minimum_required(VERSION 4.4)
 project(prog C)
 find_package(sherd REQUIRED)
 foreach(library sherd sherd_static)

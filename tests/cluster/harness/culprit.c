@@ -24,6 +24,7 @@ static void make(const char *mistake)
     for (int i = 0; i < LEAKS && strcmp(mistake, "leak") == 0; i++)
         kept = malloc(1);
     (void)kept;
+    (void)number;
 }
 
 static int run(char **argv)

@@ -168,11 +168,11 @@ static void test_own_writes(const struct cluster *c)
         snprintf(text, sizeof(text), "%u", i);
 
         struct sherd_op ops[] = {
-            {.kind = SHERD_OP_GET,                            .key = TEXT(key)},
+            {.kind = SHERD_OP_GET, .key = TEXT(key)},
             {.kind = i % 2 ? SHERD_OP_SET : SHERD_OP_REPLACE,
              .key = TEXT(key),
              .value = TEXT(text)},
-            {.kind = SHERD_OP_GET,                                               .key = TEXT(key)                                           },
+            {.kind = SHERD_OP_GET, .key = TEXT(key)},
         };
         TEST_CHECK(sherd_run_all(r.client, ops, LEN(ops)) == 0);
         sherd_value_fini(&ops[0].result);

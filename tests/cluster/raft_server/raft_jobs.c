@@ -28,8 +28,8 @@ static int begin(struct sherd_bytes key, struct sherd_raft_request request)
 {
     uint8_t whole[SHERD_KEY_BYTES_MAX], body[256];
     const struct sherd_request r = {
-        .key = {whole,   sherd_key_in(ns, key, whole)},
-        .body = {body, sherd_raft_request_bytes(&request)               },
+        .key = {whole, sherd_key_in(ns, key, whole)},
+        .body = {body, sherd_raft_request_bytes(&request)},
     };
 
     sherd_raft_request_encode(&request, body);
@@ -182,12 +182,12 @@ static void malformed_requests_are_refused(void **state)
     static const char long_key[SHERD_KEY_MAX + 1] = "key";
     static const struct sherd_raft_request plain,
         requests[] = {
-            {.operation = SHERD_RAFT_DELETE + 1  },
-            { .operation = SHERD_RAFT_GET,  .condition = SHERD_RAFT_IF_PRESENT},
-            { .operation = SHERD_RAFT_GET,                   .value = {"x", 1}},
-            { .operation = SHERD_RAFT_DELETE,   .condition = SHERD_RAFT_IF_ABSENT},
-            { .operation = SHERD_RAFT_PUT, .condition = SHERD_RAFT_IF_REVISION},
-            { .operation = SHERD_RAFT_LIST,                 .after = {"\0x", 2}},
+            {.operation = SHERD_RAFT_DELETE + 1},
+            {.operation = SHERD_RAFT_GET, .condition = SHERD_RAFT_IF_PRESENT},
+            {.operation = SHERD_RAFT_GET, .value = {"x", 1}},
+            {.operation = SHERD_RAFT_DELETE, .condition = SHERD_RAFT_IF_ABSENT},
+            {.operation = SHERD_RAFT_PUT, .condition = SHERD_RAFT_IF_REVISION},
+            {.operation = SHERD_RAFT_LIST, .after = {"\0x", 2}},
     };
 
     (void)state;

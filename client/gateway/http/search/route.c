@@ -226,7 +226,7 @@ static void begin_round(struct http_request *r)
             .request = r,
             .source = i,
             .is_asked = http_merge_is_open(&s->merge, i),
-            .answer = {.status = SEARCH_FAILED,                       .message = "the gateway cannot start a thread"           },
+            .answer = {.status = SEARCH_FAILED, .message = "the gateway cannot start a thread"},
         };
         if (a->is_asked && http_helper_start(r->server, &a->helper) == 0) s->pending++;
     }

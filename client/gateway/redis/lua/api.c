@@ -193,9 +193,9 @@ static int log_line(lua_State *lua)
     if (count < 2) return raise_error(lua, "redis.log() requires two arguments or more.");
     if (!lua_isnumber(lua, 1))
         return raise_error(lua, "First argument must be a number (log level).");
-    if (level < LEVEL_DEBUG || level > LEVEL_WARNING)
+    if (level < (double)LEVEL_DEBUG || level > (double)LEVEL_WARNING)
         return raise_error(lua, "Invalid debug level.");
-    if (level < LEVEL_NOTICE || api_of(lua)->log_lines++ >= LOG_LINES_MAX) return 0;
+    if (level < (double)LEVEL_NOTICE || api_of(lua)->log_lines++ >= LOG_LINES_MAX) return 0;
     for (int i = 2; i <= count; i++) {
         size_t size = strlen(line);
 
@@ -205,7 +205,7 @@ static int log_line(lua_State *lua)
     for (char *at = line; *at; at++)
         if (iscntrl((unsigned char)*at)) *at = ' ';
     redis_sandbox_shield();
-    if (may_log()) (level < LEVEL_WARNING ? log_info : log_warn)("script:%s", line);
+    if (may_log()) (level < (double)LEVEL_WARNING ? log_info : log_warn)("script:%s", line);
     redis_sandbox_unshield();
     return 0;
 }

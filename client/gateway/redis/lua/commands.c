@@ -110,21 +110,19 @@ static const struct redis_command script_subcommands[] = {
      .run = script_exists,
      .arity = -3,
      .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
-    {.name = "script|flush",                     .run = script_flush, .arity = -2, .flags = REDIS_NO_SCRIPT},
-    {0 },
+    {.name = "script|flush", .run = script_flush, .arity = -2, .flags = REDIS_NO_SCRIPT},
+    {0},
 };
 
-#define EVAL_COMMAND(name, run, flags)                                                        \
-    {                                                                                         \
-        name, run, -3, 0, 0, 0, GATEWAY_NEED_VALUE, REDIS_SCRIPT | REDIS_NO_SCRIPT | (flags), \
-            plan_keys, NULL                                                                   \
-    }
+#define EVAL_COMMAND(name, run, flags)                                                          \
+    {name,      run, -3, 0, 0, 0, GATEWAY_NEED_VALUE, REDIS_SCRIPT | REDIS_NO_SCRIPT | (flags), \
+     plan_keys, NULL}
 
 const struct redis_command redis_script_commands[] = {
     EVAL_COMMAND("eval", eval, REDIS_WRITES),
     EVAL_COMMAND("evalsha", evalsha, REDIS_WRITES),
     EVAL_COMMAND("eval_ro", eval, 0),
     EVAL_COMMAND("evalsha_ro", evalsha, 0),
-    {.name = "script",          .arity = -2, .flags = REDIS_NO_SCRIPT, .subcommands = script_subcommands},
+    {.name = "script", .arity = -2, .flags = REDIS_NO_SCRIPT, .subcommands = script_subcommands},
     {0},
 };

@@ -4,9 +4,7 @@
 #include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
-#include <stdalign.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <time.h>
@@ -22,7 +20,7 @@ struct block {
 };
 
 /* The run of this thread. Outside a run the shield is up, so a late signal does nothing. */
-static _Thread_local struct {
+static thread_local struct {
     sigjmp_buf exit;
     volatile sig_atomic_t shields, is_overdue, end;
     LIST_HEAD(, block) blocks;

@@ -33,7 +33,7 @@ enum redis_sandbox_end redis_sandbox_run(lua_CFunction body, void *context, uint
 
 /* The functions below are for code within a run. */
 
-_Noreturn void redis_sandbox_stop(enum redis_sandbox_end end);
+[[noreturn]] void redis_sandbox_stop(enum redis_sandbox_end end);
 
 /* Between these two, the time limit waits; unshielding ends a run that is overdue. No Lua error may
  * be raised in between. Pairs may nest. */

@@ -196,8 +196,8 @@ static int run_body(lua_State *lua)
 
 /* Outside the sandbox */
 
-_Static_assert(REDIS_SANDBOX_TIME_MS == 250 && REDIS_SANDBOX_BYTES_MAX >> 20 == 64,
-               "The errors below name these limits.");
+static_assert(REDIS_SANDBOX_TIME_MS == 250 && REDIS_SANDBOX_BYTES_MAX >> 20 == 64,
+              "The errors below name these limits.");
 
 static const char *error_of(enum redis_sandbox_end end)
 {

@@ -6,7 +6,6 @@
 #include <openssl/md5.h>
 #include <openssl/sha.h>
 #include <sherd/base.h>
-#include <stdbool.h>
 
 enum {
     S3_MD5_SIZE = 16,

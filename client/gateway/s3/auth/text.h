@@ -3,7 +3,6 @@
 #define SHERD_CLIENT_GATEWAY_S3_AUTH_TEXT_H
 
 #include <sherd/base.h>
-#include <stdbool.h>
 
 struct sherd_bytes s3_span_of(const char *text);
 bool s3_span_is(struct sherd_bytes span, const char *text);

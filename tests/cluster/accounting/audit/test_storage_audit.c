@@ -170,7 +170,7 @@ static void a_large_partition_is_estimated(void)
         count++;
     }
 
-    double ratio = take_stock("invented") / (KEYS * (double)VALUE_BYTES / K);
+    double ratio = take_stock("invented") / ((double)(KEYS * VALUE_BYTES) / (double)K);
 
     test_say("the estimate is %.3f times the bytes", ratio);
     TEST_CHECK(ratio > 0.9 && ratio < 1.1); /* six standard deviations */

@@ -1,5 +1,5 @@
 // node-redis against the gateway at REDIS_PORT.
-const assert = require('assert');
+const assert = require('node:assert/strict');
 const { createClient, WatchError } = require('redis');
 
 async function main() {

@@ -8,6 +8,7 @@ redis_tests() {
     for program in redis-server redis-cli redis-benchmark node; do
         command -v $program >/dev/null || { echo "$program is not installed" && exit 77; }
     done
+    [ "$(command node -p 'parseInt(process.versions.node)')" -ge 26 ] || fail "the tests need Node.js 26"
     export NODE_PATH=/usr/share/nodejs
     /usr/bin/python3 -c 'import django_redis, redis' && [ -d $NODE_PATH/redis ] || exit 77
 

@@ -48,7 +48,7 @@ static const struct sherd_user alice = {
     .ns_count = 2,
     .ns = {"images", "default"},
     .prefix = "a:",
-    .password_hash = {7       },
+    .password_hash = {7},
     .changed_ms = 0x0102,
 };
 

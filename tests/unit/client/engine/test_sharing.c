@@ -15,11 +15,11 @@ enum { COUNT = 8, SHORT_MS = 200, LONG_MS = 15000, HOUR_MS = 3600000, ODD_SIZE =
 static struct fixture *fixture;
 static struct sherd_op ops[COUNT];
 static bool pauses_at_write;
-static _Thread_local size_t failing_size;
+static thread_local size_t failing_size;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
-__typeof__(sherd_compute) __real_sherd_compute, __wrap_sherd_compute;
-__typeof__(malloc) __real_malloc, __wrap_malloc;
+typeof(sherd_compute) __real_sherd_compute, __wrap_sherd_compute;
+typeof(malloc) __real_malloc, __wrap_malloc;
 
 enum sherd_outcome __wrap_sherd_compute(const struct sherd_op *op,
                                         const struct sherd_current *current, uint64_t wall_ms,

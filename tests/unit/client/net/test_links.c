@@ -24,7 +24,7 @@ enum {
 
 static int calls_before_signal = -1; /* of the two functions below; negative: there is none */
 
-static _Thread_local int last_linger_ms; /* of the connection that was removed last */
+static thread_local int last_linger_ms; /* of the connection that was removed last */
 
 static bool is_interrupted(void)
 {

@@ -166,10 +166,7 @@ static void an_old_contract_points_to_its_renewal(void **state)
     free(s);
 }
 
-#define ROW(fault, ...)                   \
-    {                                     \
-        SHERD_LEDGER_##fault, __VA_ARGS__ \
-    }
+#define ROW(fault, ...) {SHERD_LEDGER_##fault, __VA_ARGS__}
 #define ENTRY(name, member, ...)                              \
     {                                                         \
         .kind = SHERD_ENTRY_##name, .member = { __VA_ARGS__ } \

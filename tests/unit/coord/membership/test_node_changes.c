@@ -129,11 +129,11 @@ static void gaps_are_filled_last_and_forget_their_node(void **state)
 static void malformed_changes_are_refused(void **state)
 {
     struct sherd_node_change rows[] = {
-        {.action = 0                    },
+        {.action = 0},
         {.action = SHERD_NODE_REMOVE + 1},
-        {.action = SHERD_NODE_ADD       },
-        {.action = SHERD_NODE_DRAIN,      .weight = 2},
-        {.action = SHERD_NODE_SET                              },
+        {.action = SHERD_NODE_ADD},
+        {.action = SHERD_NODE_DRAIN, .weight = 2},
+        {.action = SHERD_NODE_SET},
     };
     uint8_t bytes[SHERD_NODE_CHANGE_BYTES];
     struct sherd_node_change c;

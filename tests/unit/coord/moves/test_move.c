@@ -31,7 +31,7 @@ static struct row {
     uint8_t k, m;
     const char *script;
 } rows[] = {
-  /* clang-format off */
+/* clang-format off */
 #define COPYING "da P =c S +100 - "
 #define FROZEN COPYING "r P =f S "
     {"a balanced cluster moves nothing", 4, 2, "+90000 - =n"},
@@ -63,7 +63,7 @@ static struct row {
     {"a draining node is waited for only briefly", 4, 2, "Z da P S xa +2900 - +100 P"},
     {"a takeover ends a move", 4, 2, FROZEN "c T S P =n S ?a eb"},
     {"a takeover waits for the old holder", 1, 2, FROZEN "c P sb sd wc xa T sb sc sd - ba sa P =h S L"},
-  /* clang-format on */
+    /* clang-format on */
 };
 
 struct node {

@@ -42,7 +42,7 @@ static struct sherd_request request_of(uint8_t kind, uint64_t age_ms)
         .ballot = ballot_of(age_ms),
         .version = ballot_of(age_ms),
         .meta = {.size = 1},
-        .shard = { "x",        1}
+        .shard = {"x", 1}
     };
 }
 
@@ -214,7 +214,7 @@ static void absent_keys_are_validated_until_no_round_lies_between(void **state)
     struct sherd_map *map = calloc(1, sherd_map_size(1));
     struct sherd_transaction_key keys[] = {
         {.reads = true, .read = ballot_of(9000)},
-        {.reads = true            }
+        {.reads = true}
     };
     struct sherd_transaction both = {.keys = keys, .count = 2}, one = {.keys = keys, .count = 1};
 

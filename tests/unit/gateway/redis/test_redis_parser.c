@@ -60,16 +60,16 @@ static void valid_requests(void **state)
 {
     static const struct example examples[] = {
         {"*2\r\n$3\r\nGET\r\n$1\r\nk\r\n", "GET|k|"},
-        {"*2\r\n$0\r\n\r\n$4\r\n\r\n\r\n\r\n",                                "|\r\n\r\n|"},
-        {"*0\r\n",""},
-        {"*-1\r\n",                         ""},
-        {"\r\n",                                ""},
-        {"PING\n",      "PING|"},
-        {"  set\tk   v \r\n",                           "set|k|v|"},
-        {"a \"b c\" '' x\"y z\"\r\n",                                "a|b c||xy z|"},
-        {"\"\\x41\\n\\\"\\xg\"\r\n",                    "A\n\"xg|"},
-        {"'a\\'b\\n' c\\n\r\n",              "a'b\\n|c\\n|"},
-        {0                               },
+        {"*2\r\n$0\r\n\r\n$4\r\n\r\n\r\n\r\n", "|\r\n\r\n|"},
+        {"*0\r\n", ""},
+        {"*-1\r\n", ""},
+        {"\r\n", ""},
+        {"PING\n", "PING|"},
+        {"  set\tk   v \r\n", "set|k|v|"},
+        {"a \"b c\" '' x\"y z\"\r\n", "a|b c||xy z|"},
+        {"\"\\x41\\n\\\"\\xg\"\r\n", "A\n\"xg|"},
+        {"'a\\'b\\n' c\\n\r\n", "a'b\\n|c\\n|"},
+        {0},
     };
 
     (void)state;
@@ -79,21 +79,21 @@ static void valid_requests(void **state)
 static void invalid_requests(void **state)
 {
     static const struct example examples[] = {
-        {"*x\r\n",                    "invalid multibulk length"},
-        {"*\r\n",                           "invalid multibulk length"},
-        {"*1\rx","invalid multibulk length"},
-        {"*1111111111111111111111111111111111111111",                     "invalid multibulk length"},
-        {"*1048577\r\n",                           "the limit is 1048576 arguments"},
-        {"*1\r\n:1\r\n","expected '$', got ':'"},
-        {"*1\r\n$-1\r\n",              "invalid bulk length"},
-        {"*1\r\n$01\r\n",                           "invalid bulk length"},
-        {"*1\r\n$67108864\r\n",                        "64 MiB"},
-        {"*1\r\n$9223372036854775807\r\n",             "64 MiB"},
-        {"*1\r\n$1\r\nab\r\n",                           "does not end where its length says"},
-        {"get \"k\r\n","unbalanced quotes"},
-        {"get 'k'x\r\n",       "unbalanced quotes"},
-        {"get \"k\\\n",                           "unbalanced quotes"},
-        {0      },
+        {"*x\r\n", "invalid multibulk length"},
+        {"*\r\n", "invalid multibulk length"},
+        {"*1\rx", "invalid multibulk length"},
+        {"*1111111111111111111111111111111111111111", "invalid multibulk length"},
+        {"*1048577\r\n", "the limit is 1048576 arguments"},
+        {"*1\r\n:1\r\n", "expected '$', got ':'"},
+        {"*1\r\n$-1\r\n", "invalid bulk length"},
+        {"*1\r\n$01\r\n", "invalid bulk length"},
+        {"*1\r\n$67108864\r\n", "64 MiB"},
+        {"*1\r\n$9223372036854775807\r\n", "64 MiB"},
+        {"*1\r\n$1\r\nab\r\n", "does not end where its length says"},
+        {"get \"k\r\n", "unbalanced quotes"},
+        {"get 'k'x\r\n", "unbalanced quotes"},
+        {"get \"k\\\n", "unbalanced quotes"},
+        {0},
     };
 
     (void)state;

@@ -67,7 +67,7 @@ static void patterns(void **state)
         {"\\*",                                        "a",                  false},
         {"\\*",                                        "*",                  true },
         {"a\\",                                        "a\\",                true },
- /* A matcher that backtracks into every star would not finish this one. */
+        /* A matcher that backtracks into every star would not finish this one. */
         {"*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*b",
          "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", false},
     };

@@ -48,7 +48,7 @@ static void unknown_actions_and_lists_and_commands_without_an_id_are_refused(voi
 {
     const struct sherd_account_request bad[] = {
         {.action = SHERD_ACCOUNT_ACTIONS, .id = 1},
-        {.action = SHERD_ACCOUNT_SET,                               .id = 1, .lists = 8},
+        {.action = SHERD_ACCOUNT_SET, .id = 1, .lists = 8},
         {.action = SHERD_ACCOUNT_CREDIT},
     };
     struct sherd_account_request got;

@@ -143,8 +143,8 @@ static void a_node_is_busy_with_its_own_work_or_when_starved(void **state)
             .host = {.group_cpu.limit = limit, .network_in_bytes = 9}
         };
         struct sherd_reading after = {
-            .service = {.now_us = 1000000,                                .turns_us = cases[i].turns * 1000, .requests = 70},
-            .host = { .cpus = 1,
+            .service = {.now_us = 1000000, .turns_us = cases[i].turns * 1000, .requests = 70},
+            .host = {.cpus = 1,
                         .cpu_ticks = 1000,
                         .cpu_idle_ticks = cases[i].idle,
                         .group_cpu = {limit, cases[i].group_used * 1000},

@@ -69,7 +69,7 @@ static struct sherd_record record_of(unsigned number, size_t size)
         .committed = true,
         .has_shard = true,
         .crc = sherd_crc32c(w.bytes, size),
-        .shard = { w.bytes,               size}
+        .shard = {w.bytes, size}
     };
     return record;
 }

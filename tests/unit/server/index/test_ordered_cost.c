@@ -56,7 +56,7 @@ static double page_us(void)
             items++;
     }
     assert_true(items >= PAGES);
-    return (cpu_us() - began) / items * PAGE_KEYS;
+    return (cpu_us() - began) / items * (double)PAGE_KEYS;
 }
 
 static double restart_ms(void)
@@ -84,7 +84,7 @@ static void a_page_costs_little_more_among_many_keys(void **state)
     node_set_ordered(false);
     put_us(0, FEW);
     print_message("%s: a page %.0f us among %d keys, %.0f us among %d; %.0f bytes a key\n", store,
-                  few, FEW, many, MANY, (double)bytes / MANY);
+                  few, FEW, many, MANY, (double)bytes / (double)MANY);
     print_message("%s: a new key %.2f us, without the index %.2f us\n", store, ordered,
                   put_us(FEW, MANY));
     if (is_on_disk)

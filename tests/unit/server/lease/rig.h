@@ -23,7 +23,7 @@ struct rig {
     struct sherd_lease *first, *second;
     struct {
         _Atomic uint64_t acknowledged;
-    } * shared; /* with the children */
+    } *shared; /* with the children */
     pid_t children[RIG_CHILDREN_MAX];
 };
 

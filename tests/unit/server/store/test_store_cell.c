@@ -225,7 +225,7 @@ static void a_frame_stays_aligned_wherever_its_cell_moves(void **state)
         sherd_store_cell_free(&heap, first);
         sherd_slabs_compact(&heap.slabs, UINT64_MAX, move, (void *)&c);
         assert_ptr_equal(c, first);
-        assert_int_equal((uintptr_t)sherd_store_cell_frame(c) % _Alignof(zmq_msg_t), 0);
+        assert_int_equal((uintptr_t)sherd_store_cell_frame(c) % alignof(zmq_msg_t), 0);
         check(c, key_size, &e);
         sherd_store_cell_free(&heap, c);
         sherd_slabs_fini(&heap.slabs);

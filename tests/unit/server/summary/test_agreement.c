@@ -68,8 +68,8 @@ static void a_lasting_doubt_is_listed(void **state)
 {
     static const struct sherd_digest odd[] = {
         {.last = UINT64_MAX, .sum = SUM + 1},
-        {.last = UINT64_MAX, .sum = SUM,     .count = 1},
-        {.last = 0,                  .sum = SUM                       }, /* it gets no further */
+        {.last = UINT64_MAX, .sum = SUM, .count = 1},
+        {.last = 0, .sum = SUM}, /* it gets no further */
     };
 
     (void)state;

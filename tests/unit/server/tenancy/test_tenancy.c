@@ -21,10 +21,10 @@ enum {
 
 static const struct sherd_namespaces with_ledger = {
     .count = 4,
-    .list[0] = {.name = "default", .id = 0, .first = 0,    .partitions = 1,      .k = 1                 },
-    .list[1] = {.name = "paid",    .id = 1, .first = 1,    .partitions = 1,      .k = 1,                  .tenant = 7},
-    .list[2] = {.name = "raft",                 .id = 2,           .first = 2, .k = 1, .strategy = SHERD_STRATEGY_RAFT                 },
-    .list[3] = {LEDGER,                 .id = 3,                   .first = 3,         .partitions = 1, .k = 1},
+    .list[0] = {.name = "default", .id = 0, .first = 0, .partitions = 1, .k = 1},
+    .list[1] = {.name = "paid", .id = 1, .first = 1, .partitions = 1, .k = 1, .tenant = 7},
+    .list[2] = {.name = "raft", .id = 2, .first = 2, .k = 1, .strategy = SHERD_STRATEGY_RAFT},
+    .list[3] = {LEDGER, .id = 3, .first = 3, .partitions = 1, .k = 1},
 };
 
 static const struct sherd_rights admin = {.role = SHERD_ROLE_ADMIN};

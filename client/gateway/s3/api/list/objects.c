@@ -81,10 +81,8 @@ static void add_markers_of_versions(struct s3_request *r, struct gateway_buffer 
     if (!l->is_last_a_prefix) s3_xml_text(out, "NextVersionIdMarker", "null");
 }
 
-#define FORM(root, add_markers)                                                   \
-    {                                                                             \
-        root, "Name", "max-keys", "MaxKeys", s3_key_head, add_object, add_markers \
-    }
+#define FORM(root, add_markers) \
+    {root, "Name", "max-keys", "MaxKeys", s3_key_head, add_object, add_markers}
 
 static const struct s3_listing_form form_v1 = FORM("ListBucketResult", add_markers_v1);
 static const struct s3_listing_form form_v2 = FORM("ListBucketResult", add_markers_v2);
