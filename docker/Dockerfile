@@ -4,10 +4,23 @@
 
 # Debian 12, or an image that is derived from it.
 ARG BASE=docker.io/library/debian:12-slim
+# An image that has micromamba.
+ARG MICROMAMBA=docker.io/mambaorg/micromamba:2
+
+# Debian 12 has neither GCC 16 nor CMake 4.4, so they come from conda-forge. They are kept apart,
+# because CMake brings libraries that the compiler must not find.
+FROM ${MICROMAMBA} AS toolchain
+USER root
+RUN platform=linux-$(uname -m | sed s/x86_//) \
+    && micromamba create -qy -p /opt/gcc --override-channels -c conda-forge gcc_impl_$platform=16 \
+    && micromamba create -qy -p /opt/cmake --override-channels -c conda-forge cmake=4.4 \
+    && ln -s /opt/gcc/bin/*-conda-linux-gnu-gcc /opt/gcc/bin/cc
 
 FROM ${BASE} AS dependencies
 COPY conf/install-deps.sh /src/conf/
 RUN /src/conf/install-deps.sh
+COPY --from=toolchain /opt /opt
+ENV PATH=$PATH:/opt/cmake/bin CC="/opt/gcc/bin/cc --sysroot=/"
 
 FROM dependencies AS build
 WORKDIR /src

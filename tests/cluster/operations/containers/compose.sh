@@ -1,8 +1,8 @@
 #!/bin/sh
 # compose.sh - docker/Dockerfile and docker/compose.yaml under podman, used as docs/containers.md says.
 #
-# It needs root, and Debian's archive to build the image. The containers run in network and
-# process namespaces of the test's own. If SHERD_TEST_STORE names a folder, the images stay there for
+# It needs root, and Debian's archive and conda-forge to build the image. The containers run in network
+# and process namespaces of the test's own. If SHERD_TEST_STORE names a folder, the images stay there for
 # the next run, and SHERD_IMAGE may name one of them to be tested instead of a new build.
 set -u
 # shellcheck source=tests/cluster/operations/containers/engine.sh
@@ -212,7 +212,7 @@ if [ "${1-}" = --inside ]; then
     exit 0
 fi
 
-for tool in podman runc mmdebstrap docker-compose iptables curl ip unshare; do
+for tool in podman runc mmdebstrap micromamba docker-compose iptables curl ip unshare; do
     command -v $tool >/dev/null || { echo "$tool is not installed" && exit 77; }
 done
 case $(docker-compose version --short) in

@@ -41,10 +41,17 @@ engine_build() {
             bookworm "$store/base.tar" && podman import --quiet "$store/base.tar" $base || return
         rm "$store/base.tar"
     fi
+    # In place of micromamba's own image: this machine's program and certificates on that root.
+    mkdir -p "$store/micromamba"
+    cp "$(command -v micromamba)" /etc/ssl/certs/ca-certificates.crt "$store/micromamba" || return
+    printf '%s\n' "FROM $base" "COPY micromamba /bin/" "COPY ca-certificates.crt /etc/ssl/certs/" \
+        >"$store/micromamba/Dockerfile"
+    podman build --quiet --layers --pull-never --tag localhost/micromamba "$store/micromamba" || return
     # Only the format `docker` can hold a health check.
     podman build --format docker --layers --pull-never --network host \
         --ulimit nofile=20000:20000 --ulimit nproc=4096:4096 \
-        --build-arg BASE=$base --file docker/Dockerfile --tag "$1" .
+        --build-arg BASE=$base --build-arg MICROMAMBA=localhost/micromamba \
+        --file docker/Dockerfile --tag "$1" .
 }
 
 engine_start() {
