@@ -115,7 +115,7 @@ math(EXPR next_minor "${PROJECT_VERSION_MINOR} + 1")
 function(sherd_shared_library id shared)
   configure_file(debian/shlibs.in ${shared}/shlibs @ONLY)
   set(CPACK_DEBIAN_${id}_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_BINARY_DIR}/${shared}/shlibs
-    ${CMAKE_CURRENT_SOURCE_DIR}/debian/triggers PARENT_SCOPE)
+    PARENT_SCOPE)
 endfunction()
 sherd_shared_library(LIBRARY libsherd)
 sherd_shared_library(NODE libsherd-node)
