@@ -72,6 +72,9 @@ target_compile_options(sherd_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes
   -Wcast-qual -Wvla -Wimplicit-fallthrough -fno-omit-frame-pointer -fvisibility=hidden
   $<$<BOOL:${SHERD_WERROR}>:-Werror>)
+if(CMAKE_C_COMPILER_ID STREQUAL Clang) # Our enums are also plain integer constants and flags.
+  target_compile_options(sherd_flags INTERFACE -Wno-enum-enum-conversion -Wno-enum-float-conversion)
+endif()
 if(SHERD_SANITIZE) # not $<BOOL:...>: the value has commas
   target_compile_options(sherd_flags INTERFACE
     -fsanitize=${SHERD_SANITIZE} -fno-sanitize-recover=all
