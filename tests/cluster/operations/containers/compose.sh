@@ -96,7 +96,7 @@ test_confinement() {
     done
     must podman exec sherd-node-1-1 grep -z '^SHERD_MAX_MEMORY=768MiB$' /proc/1/environ
     must podman port sherd-gateway-1
-    must test "$(grep -c -- '-> 127.0.0.1:' "$work/out")/$(wc -l <"$work/out")" = 4/4
+    must test "$(grep -c -- '-> 127.0.0.1:' "$work/out")/$(wc -l <"$work/out")" = 5/5
 }
 
 # A server that is configured by its environment alone, with nothing writable at all.
