@@ -147,9 +147,12 @@ while [ $# -gt 0 ]; do
     esac
     shift
 done
-for tool in gcc gcovr; do
-    command -v "$tool" >/dev/null || die "no $tool; conf/install-deps.sh --long installs it"
-done
+# Debian's gcovr cannot read the output of GCC 16.
+PATH=${SHERD_TEST_TOOLS:+$SHERD_TEST_TOOLS/bin:}$PATH
+gcovr --version 2>/dev/null | awk 'NR == 1 { major = int($2) } END { exit major < 8 }' || {
+    echo "skipped: it needs gcovr 8 or later; see SHERD_TEST_TOOLS in docs/testing.md"
+    exit 77
+}
 
 mkdir -p "$work" || exit 2
 build || {
@@ -169,7 +172,7 @@ table "$work/counted.csv"
 if [ $missing = yes ]; then
     count json "$work/counted.json" --exclude-branches-by-pattern "$asserts"
     gcovr --root . --add-tracefile "$work/counted.json" --txt
-    gcovr --root . --add-tracefile "$work/counted.json" --txt --branches
+    gcovr --root . --add-tracefile "$work/counted.json" --txt --txt-metric branch
 fi
 judge
 finish
