@@ -230,9 +230,10 @@ static bool begin_return(struct faults *f, struct fault *x, struct dice *d, uint
     pause_clients(c);
     chaos_say(c, "kill node %s: k are left, and no write may succeed", show_hosts(last));
     chaos_kill_set(c, last);
+    test_pause_ms(NOTICE_MS);
     c->control->lacks_redundancy = true;
     c->control->pause = false;
-    wait_checking(c, c->vacate_after_ms + 2 * NOTICE_MS);
+    wait_checking(c, c->vacate_after_ms + NOTICE_MS);
     pause_clients(c);
     c->control->lacks_redundancy = false;
     chaos_say(c, "node %s loses its disk, and then the others return", show_hosts(wiped));
