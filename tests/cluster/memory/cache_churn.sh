@@ -26,11 +26,10 @@ write_beside() {
         --duration "${before_s}s" >/dev/null
 }
 
-# The most that any running server has had, in KiB, if that is above $most. Beside a store on disk,
-# max_memory leaves out the pages of files, such as the code of libraries.
+# The most that any running server has had, in KiB, if that is above $most.
 note_memory() {
     for file in "$dir"/node-*.pid; do
-        now=$(awk '/^VmHWM/ { peak = $2 } /^RssFile/ { print peak - $2 }' "/proc/$(cat "$file")/status" 2>/dev/null)
+        now=$(sed -n 's/^VmHWM:[^0-9]*\([0-9]*\).*/\1/p' "/proc/$(cat "$file")/status" 2>/dev/null)
         [ "${now:-0}" -le "$most" ] || most=$now
     done
 }
