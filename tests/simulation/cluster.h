@@ -195,6 +195,7 @@ struct sim_time {
     struct sherd_node_clock nodes[SIM_NODES_MAX];
     struct sherd_cluster_time estimate;
     uint64_t asked_us;
+    uint64_t answered_us[SIM_NODES_MAX]; /* when the newest PING that a node answered was sent */
     bool is_misled;
 };
 

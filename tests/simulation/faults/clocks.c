@@ -42,9 +42,13 @@ void sim_clocks_take_pong(struct sim_client *cl, uint8_t node, const struct sher
     struct sim_time *t = &cl->time;
     struct sherd_node_clock clocks[SIM_NODES_MAX];
     uint64_t now_us = monotonic_us(cl);
+    uint64_t asked_us = pong->id & ~ping_id;
     size_t count = 0, absent = 0;
 
-    sherd_node_clock_read(&t->nodes[node], pong->body, pong->id & ~ping_id, now_us);
+    /* A connection keeps its order, but the calm ends a pause without delivering what it held. */
+    if (cl->cluster->calm && asked_us < t->answered_us[node]) return;
+    t->answered_us[node] = asked_us;
+    sherd_node_clock_read(&t->nodes[node], pong->body, asked_us, now_us);
     for (uint8_t i = 0; i < cl->cluster->nodes; i++) {
         if (t->nodes[i].read_us == 0) continue;
         if (cl->connected[i])
