@@ -12,6 +12,7 @@
 #include "client/base/clock.h"
 #include "server/common/guest.h"
 #include "server/context/cgroup.h"
+#include "server/upkeep/code_pages.h"
 
 enum {
     OTHER_SHARDS = 8,  /* so many large shards may be on their way in or being repaired */
@@ -181,6 +182,7 @@ void sherd_budget_fit(struct sherd_budget *b)
 
     if (b->unread) b->unread_peak = MAX(b->unread_peak, sherd_unread_bytes(b->unread));
     if (b->clock->now_ms < b->due_ms && traffic < b->due_traffic) return;
+    if (b->due_ms == 0 && !sherd_is_guest()) sherd_code_pages_release();
     b->due_ms = b->clock->now_ms + SHERD_TICK_MS;
     b->due_traffic = traffic + b->bytes / TRIM_SHARE;
     if (b->clock->now_ms >= b->period_end_ms) {
