@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/engine/maps.h"
 #include "coord/map/decision.h"
@@ -25,6 +26,10 @@ enum {
     BRIEF_MS = 300,    /* of a FINISH that may well be in vain, and that other jobs wait for */
     OUTAGE_MS = 10000, /* without a write quorum, until other caches make room instead */
     REMOVALS_MAX = 512,
+    /* The engine keeps about 8 KiB for each operation that it has ever run at once. So each of the
+     * two kinds of removal gets half of the spare bytes. */
+    REMOVAL_SPARE_BYTES = 16 << 10,
+    REMOVALS_MIN = 64,
     KEYS_A_TURN = 256,
 };
 
@@ -297,8 +302,10 @@ static void remove_some(struct removal *l)
     struct sherd_entry entries[SHERD_ENTRIES_MAX];
     struct sherd_bytes key;
     uint8_t count = 0;
+    uint64_t fitting = l->sweep->jobs->spare_bytes / REMOVAL_SPARE_BYTES;
+    uint64_t most = MIN(MAX(fitting, REMOVALS_MIN), REMOVALS_MAX);
 
-    while (l->running < REMOVALS_MAX && next_item(&l->list, &key, entries, &count)) {
+    while (l->running < most && next_item(&l->list, &key, entries, &count)) {
         if (count != 1) continue;
         /* Its job would only wait, in the place of one that makes room. */
         if (l->kind == SHERD_OP_EVICT && !can_write(l->sweep->jobs->engine, key)) continue;
