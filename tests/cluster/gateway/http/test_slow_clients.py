@@ -13,7 +13,6 @@ class SlowClients(Case):
         def stats():
             return self.ok("GET", "/stats", port=port).json
 
-        idle_bytes = stats()["memory_bytes"]
         started = time.monotonic()
         transaction = self.ok("POST", "/transaction/start", port=port).json
         self.ok("POST", "/cache", {"key": "k", "value": "v", **transaction}, port=port)
@@ -22,7 +21,7 @@ class SlowClients(Case):
 
         def are_dropped():
             now = stats()
-            self.assertLess(now["memory_bytes"] - idle_bytes, 80 * MIB)
+            self.assertLess(now["memory_bytes"], 100 * MIB)
             return (now["closed_for_limit"], now["buffered_bytes"]) == (2, 0)
 
         self.wait_until(are_dropped, 200)
