@@ -18,7 +18,7 @@ build="binutils libc6-dev ninja-build pkg-config libisal-dev libzmq3-dev libczmq
     libcurl4-openssl-dev libexpat1-dev libhiredis-dev
     libmosquitto-dev libsqlite3-dev libsystemd-dev
     scdoc dpkg-dev file"
-tests="libcmocka-dev clang-22 clang-format-22 clang-tidy-22 git patch
+tests="libcmocka-dev clang-22 clang-format-22 clang-tidy-22 libclang-rt-22-dev git patch
     e2fsprogs iproute2 nftables" # network namespaces: tests/chaos/run.sh
 # The clients that the gateway must serve, and the servers that it is compared with.
 demo="curl redis-tools libmemcached-tools"
@@ -27,8 +27,7 @@ tests="$tests $demo redis-server memcached node-redis python3
     openapi-specification openssl python3-jwt python3-cryptography tcpdump
     prometheus python3-yaml zsh man-db etcd-server etcd-client
     awscli python3-boto3 rclone s3cmd restic"
-long="libclang-rt-22-dev spin nginx-light
-    python3-cffi python3-pip python3-setuptools python3-wheel python3-venv
+long="spin nginx-light python3-cffi python3-pip python3-setuptools python3-wheel python3-venv
     chromium chromium-driver python3-selenium fonts-dejavu-core mosquitto mosquitto-clients"
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
 compare="$compare redis-tools libmemcached-tools wrk python3" # for bench/gateway.py
