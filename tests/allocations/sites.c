@@ -52,6 +52,23 @@ void sites_name(uintptr_t at, char out[SITE_NAME_SIZE])
     snprintf(out, SITE_NAME_SIZE, "%.120s %.60s", short_path(place), function);
 }
 
+static void read_origin(uintptr_t at, char out[LINE_SIZE])
+{
+    FILE *pipe = ask("addr2line -f -i -e '%s' %lx | sed 's/ (discriminator.*//'", at - 1);
+
+    out[pipe ? fread(out, 1, LINE_SIZE - 1, pipe) : 0] = '\0';
+    if (pipe) pclose(pipe);
+}
+
+bool sites_are_copies(uintptr_t a, uintptr_t b)
+{
+    char of_a[LINE_SIZE], of_b[LINE_SIZE];
+
+    read_origin(a, of_a);
+    read_origin(b, of_b);
+    return of_a[0] != '\0' && !strchr(of_a, '?') && strcmp(of_a, of_b) == 0;
+}
+
 /* xxhash comes as a header: without optimization its functions for streams stay in the objects,
  * where nothing calls them. */
 static bool is_of_others(uintptr_t at)

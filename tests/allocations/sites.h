@@ -15,6 +15,10 @@ size_t sites_list(uintptr_t *out, size_t max);
 /* "client/engine/maps.c:21 sherd_map_ref_decode" */
 void sites_name(uintptr_t at, char out[SITE_NAME_SIZE]);
 
+/* The compiler may emit one call of the source several times. Returns whether two sites are such
+ * copies: they come from the same line, inlined through the same callers. */
+bool sites_are_copies(uintptr_t a, uintptr_t b);
+
 /* Sets is_exempt[i] for each of the sites that exempt.txt names. Returns false, and prints why, if
  * that file cannot be read or has a line that names none of them. */
 bool sites_mark_exempt(const uintptr_t *sites, size_t count, bool *is_exempt);

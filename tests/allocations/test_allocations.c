@@ -358,6 +358,13 @@ static bool was_met(uintptr_t site)
     return false;
 }
 
+/* `all` is in the order of addresses, so the copies of a call are neighbours. */
+static bool was_copy_met(const uintptr_t *all, size_t count, size_t at)
+{
+    return (at > 0 && was_met(all[at - 1]) && sites_are_copies(all[at - 1], all[at])) ||
+           (at + 1 < count && was_met(all[at + 1]) && sites_are_copies(all[at + 1], all[at]));
+}
+
 static unsigned report_sites(void)
 {
     uintptr_t all[ALLOC_SITES_MAX];
@@ -368,7 +375,7 @@ static unsigned report_sites(void)
     char name[SITE_NAME_SIZE];
 
     for (size_t i = 0; i < count; i++) {
-        if (was_met(all[i])) continue;
+        if (was_met(all[i]) || was_copy_met(all, count, i)) continue;
         sites_name(all[i], name);
         printf("%s: %lx %s\n", is_exempt[i] ? "exempt" : "never failed", (unsigned long)all[i],
                name);
