@@ -5,8 +5,9 @@
 . tests/cluster/gateway/gateway.sh
 
 cluster_up --store disk
-# The sanitizer would otherwise keep 256 MiB of freed memory.
-ASAN_OPTIONS="$ASAN_OPTIONS:quarantine_size_mb=4" gateway_up --http 127.0.0.1:0
+# The sanitizer would otherwise keep 256 MiB of freed memory in each gateway that is measured.
+export ASAN_OPTIONS="$ASAN_OPTIONS:quarantine_size_mb=4"
+gateway_up --http 127.0.0.1:0
 url=http://127.0.0.1:$HTTP_PORT/v1/namespaces/default/keys/large
 
 head -c 1G /dev/urandom >"$work/value"
