@@ -199,8 +199,8 @@ status_says() {
     done
 }
 
-file_says() {
-    deadline=$(($(date +%s) + 60))
+file_says() { # FILE TEXT [SECONDS]
+    deadline=$(($(date +%s) + ${3:-60}))
     until grep -qF -- "$2" "$1"; do
         [ "$(date +%s)" -lt $deadline ] || fail "$1 does not say '$2': $(tail -n 5 "$1")"
         sleep 0.1
@@ -216,12 +216,12 @@ restart_with_memory() {
     node start "$1"
 }
 
-replace_node() {
+replace_node() { # NODE [SECONDS]
     echo "== node $1"
     node wipe "$1"
     : >"$cluster/node-$1.log"
     node start "$1"
-    file_says "$cluster/node-$1.log" 'rebuild: '
+    file_says "$cluster/node-$1.log" 'rebuild: ' "${2:-60}"
 }
 
 keeper_node() {

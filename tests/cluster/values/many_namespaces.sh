@@ -40,7 +40,7 @@ expect 0 sherd cluster up --dir "$cluster"
 has_all
 
 echo "== rebuild"
-replace_node 1
+replace_node 1 300
 expect 0 sherd recover 1 --watch
 has_all
 node kill 2 # at 2+1 the reads now need the rebuilt shards
