@@ -60,19 +60,42 @@ static void damage_segments(const struct cluster *c, unsigned node, unsigned how
     globfree(&found);
 }
 
+static uint64_t size_of(const char *path)
+{
+    struct stat status;
+
+    TEST_CHECK(stat(path, &status) == 0);
+    return (uint64_t)status.st_size;
+}
+
+/* Each byte of `data` and of the segments is equally likely to be hit. */
 static void flip(const struct cluster *c, unsigned node, unsigned count, uint64_t *random)
 {
-    off_t size = 0, at;
-    int fd = open_data(c, node, &size);
-    unsigned char byte;
+    char pattern[PATH_SIZE];
+    uint64_t total = 0;
+    glob_t found;
 
+    snprintf(pattern, sizeof(pattern), "%s/node-%u.state/store-%u/{data,segment-*}", c->dir, node,
+             node);
+    TEST_CHECK(glob(pattern, GLOB_BRACE, NULL, &found) == 0);
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        total += size_of(found.gl_pathv[i]);
     for (unsigned i = 0; i < count; i++) {
-        at = (off_t)(test_random(random) % (uint64_t)size);
-        TEST_CHECK(pread(fd, &byte, 1, at) == 1);
+        uint64_t at = test_random(random) % total;
+        char **path = found.gl_pathv;
+        unsigned char byte;
+
+        while (at >= size_of(*path))
+            at -= size_of(*path++);
+
+        int fd = open(*path, O_RDWR | O_CLOEXEC);
+
+        TEST_CHECK(pread(fd, &byte, 1, (off_t)at) == 1);
         byte ^= (unsigned char)(1u << test_below(random, 8));
-        TEST_CHECK(pwrite(fd, &byte, 1, at) == 1);
+        TEST_CHECK(pwrite(fd, &byte, 1, (off_t)at) == 1);
+        close(fd);
     }
-    close(fd);
+    globfree(&found);
 }
 
 static void cut_short(const struct cluster *c, unsigned node, uint64_t *random)
