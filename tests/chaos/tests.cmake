@@ -7,11 +7,12 @@ target_compile_definitions(test_cluster_chaos PRIVATE
   $<$<BOOL:${SHERD_TEST_HOOKS}>:SHERD_TEST_HOOKS>)
 add_dependencies(test_cluster_chaos check_history)
 
-set(chaos LONG BUSY TIMEOUT 900 COMMAND test_cluster_chaos)
+# A run keeps two cores busy, and fails if it is too slow to meet every kind of fault.
+set(chaos LONG SERIAL TIMEOUT 900 COMMAND test_cluster_chaos)
 sherd_add_command(cluster.chaos ${chaos} --minutes 4 --seed 1)
 sherd_add_command(cluster.chaos.etcd ${chaos} --minutes 5 --seed 2 --lease etcd)
 sherd_add_command(cluster.chaos.lmdb ${chaos} --minutes 5 --seed 4 --store lmdb)
 sherd_add_command(cluster.chaos.transactions ${chaos} --minutes 5 --seed 5 --tellers 6)
 sherd_add_command(cluster.chaos.moves ${chaos} --minutes 5 --seed 6 --store lmdb --moves yes)
-sherd_add_command(cluster.chaos.keys LONG BUSY TIMEOUT 900 COMMAND tests/chaos/keys.sh)
+sherd_add_command(cluster.chaos.keys LONG SERIAL TIMEOUT 900 COMMAND tests/chaos/keys.sh)
 sherd_add_command(cluster.chaos_end LONG SERIAL COMMAND tests/chaos/interrupted.sh)
