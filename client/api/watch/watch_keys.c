@@ -9,11 +9,19 @@
 #include "client/value/compute.h"
 
 enum {
-    FORGET_MS = 300000, /* a key without a value: nothing that comes later can be older */
+    FORGET_US = 300000000, /* a key without a value: nothing that comes later can be older */
     EXPIRED_AGAIN_MS = 1000,
 };
 
 /* ---- the index ---- */
+
+/* The timer follows the cluster's time, which can leap, so `forget_us` has the last word. */
+static void forget_later(struct sherd_watch_keys *keys, struct sherd_watched *k)
+{
+    k->forget_us = sherd_clock_now_us() + FORGET_US;
+    sherd_timers_set(&keys->timers, &k->timer,
+                     sherd_engine_time_ms(keys->scope->engine) * 1000 + FORGET_US);
+}
 
 static int compare(struct sherd_watched *a, struct sherd_watched *b)
 {
@@ -65,8 +73,7 @@ struct sherd_watched *sherd_watch_keys_add(struct sherd_watch_keys *keys, uint16
     memcpy(k->key, key.data, key.size);
     RB_INSERT(sherd_watch_tree, &keys->trees[part], k);
     keys->count++;
-    sherd_timers_set(&keys->timers, &k->timer,
-                     (sherd_engine_time_ms(keys->scope->engine) + FORGET_MS) * 1000);
+    forget_later(keys, k);
     return k;
 }
 
@@ -122,10 +129,8 @@ static int report(struct sherd_watch_keys *keys, struct sherd_watched *k,
 
 static void set_timer(struct sherd_watch_keys *keys, struct sherd_watched *k, uint64_t expires_ms)
 {
-    uint64_t forget_ms = sherd_engine_time_ms(keys->scope->engine) + FORGET_MS;
-
     if (!k->exists)
-        sherd_timers_set(&keys->timers, &k->timer, forget_ms * 1000);
+        forget_later(keys, k);
     else if (expires_ms != 0 && expires_ms < UINT64_MAX / 1000)
         sherd_timers_set(&keys->timers, &k->timer, expires_ms * 1000);
     else
@@ -248,8 +253,12 @@ struct sherd_watched *sherd_watch_keys_next_due(struct sherd_watch_keys *keys, u
             sherd_timers_set(&keys->timers, &k->timer, (wall_ms + EXPIRED_AGAIN_MS) * 1000);
             return k;
         }
-        if (k->feed)
-            set_timer(keys, k, 0);
+
+        uint64_t now_us = sherd_clock_now_us();
+
+        if (k->feed) k->forget_us = now_us + FORGET_US;
+        if (now_us < k->forget_us)
+            sherd_timers_set(&keys->timers, &k->timer, wall_ms * 1000 + (k->forget_us - now_us));
         else
             remove_key(keys, k);
     }

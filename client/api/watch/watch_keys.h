@@ -22,6 +22,7 @@ struct sherd_watched {
     struct sherd_feed *feed;          /* what was heard and not told; NULL: nothing */
     uint64_t expires_ms;              /* of the value that was told last; 0: never */
     struct sherd_timer timer;         /* wall clock: it expires, or is forgotten */
+    uint64_t forget_us;               /* monotonic: without a value, it is kept until then */
     uint64_t heard_us;                /* when the feed began to wait */
     uint64_t blank_us;           /* when a stat found no version; 0 if the last one found one */
     struct sherd_feed_mark last; /* told, or known without having been told */

@@ -16,6 +16,8 @@ sherd_add_test(unit host LINKS sherd_fake_cluster -Wl,--wrap=zmq_ctx_new LABELS 
 sherd_add_test(unit txn_deadline
   LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_engine_poll
         -Wl,--wrap=sherd_engine_submit)
+sherd_add_test(unit watch_keys LINKS sherd_client_core
+  -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_engine_time_ms)
 sherd_add_test(unit watch_pages LINKS sherd_fake_cluster LABELS tsan)
 sherd_add_test(unit txn_limits LINKS sherd_fake_cluster)
 sherd_add_test(unit set_back LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_wall_ms_now)
