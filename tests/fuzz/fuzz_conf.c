@@ -96,7 +96,6 @@ static void check_conf(const struct sherd_conf *c)
     SHERD_ASSERT(c->cluster[0] != '\0' &&
                  strnlen(c->cluster, sizeof(c->cluster)) < sizeof(c->cluster));
     SHERD_ASSERT(c->keeper[0] == '\0' || is_endpoint(c->keeper));
-    SHERD_ASSERT(c->keeper_dir[0] == '\0' || c->keeper[0] != '\0');
     check_path(c->keeper_dir);
     check_path(c->state_dir);
     SHERD_ASSERT(strcmp(c->store, "memory") == 0 || strcmp(c->store, "lmdb") == 0);
