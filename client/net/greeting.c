@@ -9,7 +9,10 @@
 
 #include "coord/base/limits.h"
 
-enum { SIGNATURE_FIRST_BYTE = 0xff };
+enum { MECHANISM_AT = 12, MECHANISM_BYTES = 20 };
+
+/* The signature and the major version. */
+static constexpr uint8_t opening[] = {0xff, [9] = 0x7f, 3};
 
 int sherd_greeting_ask(const char *address)
 {
@@ -34,9 +37,17 @@ int sherd_greeting_ask(const char *address)
     return fd;
 }
 
-bool sherd_greeting_has_come(int fd)
+enum sherd_greeting sherd_greeting_read(int fd)
 {
-    unsigned char first = 0;
+    uint8_t bytes[MECHANISM_AT + MECHANISM_BYTES];
+    ssize_t size = recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT | MSG_PEEK);
 
-    return recv(fd, &first, 1, MSG_DONTWAIT) == 1 && first == SIGNATURE_FIRST_BYTE;
+    if (size < 1 || bytes[0] != opening[0]) return SHERD_GREETING_NONE;
+    if (size == sizeof(bytes))
+        return memcmp(bytes + MECHANISM_AT, "NULL", sizeof("NULL")) == 0
+                   ? SHERD_GREETING_WITHOUT_KEYS
+                   : SHERD_GREETING_WITH_KEYS;
+    return send(fd, opening, sizeof(opening), MSG_DONTWAIT | MSG_NOSIGNAL) == sizeof(opening)
+               ? SHERD_GREETING_BEGUN
+               : SHERD_GREETING_NONE;
 }

@@ -1,16 +1,27 @@
-/* greeting.h - finds out whether a ZeroMQ server is behind an address, without a handshake.
+/* greeting.h - finds out whether a ZeroMQ server is behind an address, and whether it has keys.
  *
- * A server sends the first bytes of its greeting as soon as it has accepted a connection (ZeroMQ
- * RFC 23). A proxy whose server is down accepts the connection too, but sends nothing. libzmq does
- * not tell these apart, so this uses a connection of its own, and never writes to it. */
+ * A server sends the first bytes of its greeting as soon as it has accepted a connection, and its
+ * mechanism once it knows the peer's version (ZeroMQ RFC 23). A proxy whose server is down accepts
+ * the connection too, but sends nothing. libzmq does not tell these apart, and a server may hang up
+ * on another mechanism before it has named its own. So this uses a connection of its own, on which
+ * it names no mechanism. */
 #ifndef SHERD_CLIENT_NET_GREETING_H
 #define SHERD_CLIENT_NET_GREETING_H
+
+#include <stdint.h>
+
+enum sherd_greeting : uint8_t {
+    SHERD_GREETING_NONE,
+    SHERD_GREETING_BEGUN, /* the rest has been asked for: read again later */
+    SHERD_GREETING_WITH_KEYS,
+    SHERD_GREETING_WITHOUT_KEYS,
+};
 
 /* Begins to connect to tcp://ADDRESS:PORT, and does not wait. Returns a descriptor, which the
  * caller closes, or -1. */
 int sherd_greeting_ask(const char *address);
 
-/* Whether a greeting has arrived on that descriptor by now. */
-bool sherd_greeting_has_come(int fd);
+/* What has arrived on that descriptor by now. */
+enum sherd_greeting sherd_greeting_read(int fd);
 
 #endif

@@ -263,17 +263,22 @@ int sherd_links_receive(struct sherd_links *all, struct sherd_incoming *in, void
  * So does a proxy whose server is down, so a hang-up counts only if a server has greeted at that
  * address since the one before. An overloaded server closes it too. All servers of a cluster have
  * the same key, so this counts as a refusal only while none has proven to have ours. If only one
- * side has keys, libzmq reports the mismatch for most attempts, and such a hang-up for the others.
- */
+ * side has keys, libzmq reports either the mismatch or such a hang-up, and the greeting tells. */
 static void note_hang_up(struct sherd_link *l)
 {
-    bool has_greeted = l->greeting >= 0 && sherd_greeting_has_come(l->greeting);
+    enum sherd_greeting greeting =
+        l->greeting >= 0 ? sherd_greeting_read(l->greeting) : SHERD_GREETING_NONE;
 
-    end_greeting(l);
-    if (!l->all->has_keys || l->all->is_cluster_key_proven) return;
-    l->greeting = sherd_greeting_ask(l->address);
-    l->hang_ups = has_greeted ? MIN(l->hang_ups + 1, HANG_UPS_MAX) : 0;
-    if (l->hang_ups == HANG_UPS_MAX) l->refusal = SHERD_REFUSAL_STRANGER;
+    if (greeting != SHERD_GREETING_BEGUN) end_greeting(l);
+    if (l->all->is_cluster_key_proven) return;
+    if (l->greeting < 0) l->greeting = sherd_greeting_ask(l->address);
+    l->hang_ups = greeting != SHERD_GREETING_NONE ? MIN(l->hang_ups + 1, HANG_UPS_MAX) : 0;
+    if (greeting == SHERD_GREETING_WITH_KEYS && !l->all->has_keys)
+        l->refusal = SHERD_REFUSAL_NEEDS_KEY;
+    else if (greeting == SHERD_GREETING_WITHOUT_KEYS && l->all->has_keys)
+        l->refusal = SHERD_REFUSAL_NO_KEYS;
+    else if (greeting == SHERD_GREETING_WITH_KEYS && l->hang_ups == HANG_UPS_MAX)
+        l->refusal = SHERD_REFUSAL_STRANGER;
 }
 
 /* The loss of the connection follows as an event of its own. */

@@ -36,6 +36,21 @@ cluster=
 cluster_up --one-keeper --code 2+1 --nodes 3
 is_denied 'runs without keys' --credential "$work/earlier.key"
 
+# A server that hangs up before it has named its mechanism.
+is_denied_tersely() { # MECHANISM WHY OPTION...
+    /usr/bin/python3 -B "$(dirname "$0")/terse_server.py" $((base_port + 19)) "$1" >"$work/$1" 2>&1 &
+    terse=$! mechanism=$1
+    shift
+    (unset SHERD_CONF && file_says "$work/$mechanism" listening &&
+        is_denied "$@" --seeds "tcp://127.0.0.1:$((base_port + 19))")
+    code=$?
+    kill "$terse"
+    wait "$terse"
+    [ "$code" -eq 0 ] || exit 1
+}
+is_denied_tersely CURVE 'requires a credential'
+is_denied_tersely NULL 'runs without keys' --credential "$work/earlier.key"
+
 expect 0 "$other_release" ask "$SHERD_CONF" 1 200
 prints 'OK OK'
 expect 0 "$other_release" ask "$SHERD_CONF" 200 201
