@@ -28,7 +28,6 @@ enum {
     RESERVED_A_NODE = 6, /* ours to it, its own to the keeper, and four of the keeper's auditor */
     WARN_EVERY_US = 10000000,
     HANDSHAKES_MIN = 8,    /* they fit among the reserved descriptors */
-    COUNTED_FDS = 1 << 20, /* Linux allows no more descriptors by default */
 };
 
 /* Set once, while there is one thread. */
@@ -42,7 +41,8 @@ static bool has_keys, is_for_loopback;
  */
 static _Thread_local struct sherd_handshakes handshakes;
 
-static atomic_bool is_counted[COUNTED_FDS]; /* among the connections, by descriptor */
+static atomic_bool is_counted[SHERD_CONNECTIONS_MAX]; /* among the connections, by descriptor */
+static struct sherd_connections keyed;
 
 void sherd_accept_init(const struct sherd_conf *conf, struct sherd_access *access)
 {
@@ -54,6 +54,7 @@ void sherd_accept_init(const struct sherd_conf *conf, struct sherd_access *acces
     refusals = &access->refusals;
     connections = &access->connections;
     has_keys = access->credential != NULL;
+    if (has_keys) access->keyed = &keyed;
     is_for_loopback = !has_keys && !conf->is_security_none;
     /* The usual 1024 are there for select(), which nothing here uses. */
     if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return;
@@ -128,8 +129,9 @@ static bool admit(int listener, int fd, const struct sockaddr *peer)
     if (has_keys) {
         handshakes.refusals = refusals;
         sherd_handshakes_add(&handshakes, fd, peer, handshake_capacity(fd, limit));
+        sherd_connections_add(&keyed, fd);
     }
-    if (port == node_port && fd < COUNTED_FDS && !atomic_exchange(&is_counted[fd], true))
+    if (port == node_port && fd < SHERD_CONNECTIONS_MAX && !atomic_exchange(&is_counted[fd], true))
         atomic_fetch_add(connections, 1);
     return true;
 }
@@ -153,7 +155,11 @@ __attribute__((visibility("default"))) ssize_t recv(int fd, void *buffer, size_t
     ssize_t got = syscall(SYS_recvfrom, fd, buffer, size, flags, NULL, NULL);
 
     if (got < 0 && errno != ECONNRESET) return got;
-    if (sherd_handshakes_note_received(&handshakes, fd, buffer, (size_t)MAX(got, 0))) return got;
+    if (!sherd_connections_note_received(&keyed, fd, (size_t)MAX(got, 0)))
+        sherd_refusals_add(refusals, "closed a connection that sent a message of over %d MiB",
+                           SHERD_MESSAGE_BYTES_MAX >> 20);
+    else if (sherd_handshakes_note_received(&handshakes, fd, buffer, (size_t)MAX(got, 0)))
+        return got;
     errno = ECONNRESET;
     return -1;
 }
@@ -170,7 +176,8 @@ __attribute__((visibility("default"))) ssize_t send(int fd, const void *buffer, 
 __attribute__((visibility("default"))) int close(int fd)
 {
     sherd_handshakes_note_closed(&handshakes, fd);
-    if (fd >= 0 && fd < COUNTED_FDS && atomic_exchange(&is_counted[fd], false))
+    sherd_connections_note_closed(&keyed, fd);
+    if (fd >= 0 && fd < SHERD_CONNECTIONS_MAX && atomic_exchange(&is_counted[fd], false))
         atomic_fetch_sub(connections, 1);
 #ifdef __SANITIZE_THREAD__
     __sanitizer_syscall_pre_impl_close(fd); /* or the next use of this number looks like a race */

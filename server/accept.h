@@ -7,7 +7,8 @@
  *
  * With keys, connections that have not finished their handshake are bounded on both ports
  * (server/access/handshakes.h). libzmq does not tell which descriptor has authenticated, so it is
- * given our recv(), send() and close() too.
+ * given our recv(), send() and close() too. These also bound the size of a message, and let a
+ * revocation end connections (server/access/connections.h).
  *
  * Beyond that, the keeper's port refuses nobody: a keeper that turned a node away, and could still
  * write maps, would take that node for silent and have its store erased.

@@ -6,13 +6,15 @@
 
 #include "client/access/credential.h"
 #include "client/base/refusals.h"
+#include "server/access/connections.h"
 #include "server/access/users.h"
 
 struct sherd_access {
     const struct sherd_credential *credential; /* a node's; NULL in a cluster without keys */
     struct sherd_users *users;
-    struct sherd_refusals refusals; /* handshakes and requests, on both ports */
-    _Atomic uint32_t connections;   /* that are open to the node's port (server/accept.h) */
+    struct sherd_refusals refusals;  /* handshakes and requests, on both ports */
+    _Atomic uint32_t connections;    /* that are open to the node's port (server/accept.h) */
+    struct sherd_connections *keyed; /* of both ports; NULL without keys, and in an embedded node */
 };
 
 /* The keys with which this server connects to others, or NULL. */

@@ -219,6 +219,8 @@ static uint32_t run_turn(struct sherd_background *b)
     }
     news_ms = sherd_heartbeat_turn(&b->heartbeat, t, sherd_recovery_is_busy(b->recovery));
     sherd_user_exchange_turn(&b->user_exchange, t->now_ms, is_keeper_ours(b));
+    if (b->access->keyed)
+        sherd_connections_end_revoked(b->access->keyed, b->access->users, t->now_ms);
     note_backlog(b);
     note_seen(b);
     take_census(b);

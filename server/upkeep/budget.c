@@ -28,6 +28,7 @@ enum {
     SPARE_SHARE = 32, /* of the budget: a third of what it may be passed by */
     BYTES_A_MESSAGE = 64 << 20, /* of the budget, for each that may wait on a connection */
     WINDOW_SHARE = 1024,        /* of the budget: what one session sends without asking */
+    WINDOW_BYTES_MAX = SHERD_MESSAGE_BYTES_MAX / 4, /* a connection ends with more pending */
     PERIOD_MS = 5000,           /* a large value is remembered for one or two */
     KEPT_SHARE = 32,            /* of the budget: free at the end of a heap, and not given back */
     KEPT_BYTES_MAX = 64 << 20,
@@ -72,7 +73,7 @@ void sherd_budget_set(struct sherd_budget *b, uint64_t bytes)
     b->due_ms = 0;
     b->spare = bytes / SPARE_SHARE;
     b->messages_max = bytes / BYTES_A_MESSAGE + 1;
-    b->window = bytes / WINDOW_SHARE;
+    b->window = MIN(bytes / WINDOW_SHARE, WINDOW_BYTES_MAX);
     b->copied = MIN(b->window, COPIED_BYTES_MAX); /* each session has its own replies */
     if (sherd_is_guest()) return;
     tune_allocator(bytes);

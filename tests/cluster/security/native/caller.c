@@ -51,13 +51,16 @@ void caller_close(struct caller *c)
     zmq_close(c->monitor);
 }
 
-bool caller_is_admitted(struct caller *c)
+static uint16_t next_event(struct caller *c)
 {
     uint16_t event = 0;
 
     assert_true(zmq_recv(c->monitor, &event, sizeof(event), 0) >= (int)sizeof(event));
-    return event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
+    assert_true(zmq_recv(c->monitor, nullptr, 0, 0) >= 0); /* the address */
+    return event;
 }
+
+bool caller_is_admitted(struct caller *c) { return next_event(c) == ZMQ_EVENT_HANDSHAKE_SUCCEEDED; }
 
 void caller_send(struct caller *c, struct sherd_request r)
 {
@@ -92,6 +95,17 @@ static struct sherd_answer receive(struct caller *c)
     c->envelope.incarnation = c->answered.incarnation;
     assert_int_equal(sherd_wire_next_answer(&in, &a), 0);
     return a;
+}
+
+bool caller_await_close(struct caller *c)
+{
+    zmq_pollitem_t item = {.socket = c->socket, .events = ZMQ_POLLIN};
+    bool was_served = false;
+
+    assert_int_equal(next_event(c), ZMQ_EVENT_DISCONNECTED);
+    while (zmq_poll(&item, 1, 0) > 0)
+        was_served |= !is_denial(receive(c));
+    return was_served;
 }
 
 struct sherd_answer caller_ask(struct caller *c, struct sherd_request r)

@@ -25,6 +25,10 @@ void caller_close(struct caller *c);
 /* Waits for the end of the first handshake, and returns whether it succeeded. */
 bool caller_is_admitted(struct caller *c);
 
+/* Waits until the server has closed the connection, which it had admitted. Returns whether a
+ * request was served meanwhile, and not denied. */
+bool caller_await_close(struct caller *c);
+
 /* Sends the request, followed by a PING, so that something is answered in any case. */
 void caller_send(struct caller *c, struct sherd_request r);
 

@@ -558,24 +558,48 @@ static void only_nodes_make_nodes(void **state)
     assert_int_equal(set_role(ADMIN, "spare", SHERD_ROLE_NONE), SHERD_REASON_NONE);
 }
 
-static void revocation_holds_on_open_connections(void **state)
+static void a_revoked_key_loses_its_connections(void **state)
 {
     const struct sherd_request ping = {.kind = SHERD_PING};
-    const struct timespec pause = {.tv_nsec = 10000000};
-    uint64_t end_us;
+    struct caller silent[PORTS];
 
     (void)state;
-    assert_int_equal(set_role(ADMIN, "leaver", SHERD_ROLE_NONE), SHERD_REASON_NONE);
-    end_us = sherd_clock_now_us() + 2000000;
-    users[LEAVER].role = SHERD_ROLE_NONE;
-    while (!is_denial(ask(LEAVER, ping))) {
-        assert_true(sherd_clock_now_us() < end_us);
-        nanosleep(&pause, NULL);
+    for (enum port port = 0; port < PORTS; port++) {
+        caller_open(&silent[port], zmq_context, endpoints[port], &users[LEAVER].keys);
+        assert_true(caller_is_admitted(&silent[port]));
     }
-    for (enum port port = 0; port < PORTS; port++)
-        assert_int_equal(try_all_rows(&users[LEAVER], port), LEN(rows));
-    expect_no_say_in_the_clock(LEAVER);
+    assert_int_equal(set_role(ADMIN, "leaver", SHERD_ROLE_NONE), SHERD_REASON_NONE);
+    caller_send(&users[LEAVER].to[TO_KEEPER], ping); /* the keeper knows it at once */
+    for (enum port port = 0; port < PORTS; port++) {
+        zmq_pollitem_t other = {.socket = users[WRITER].to[port].monitor, .events = ZMQ_POLLIN};
+
+        assert_false(caller_await_close(&users[LEAVER].to[port]));
+        assert_false(caller_await_close(&silent[port]));
+        caller_close(&silent[port]);
+        assert_int_equal(zmq_poll(&other, 1, 0), 0);
+    }
+    assert_int_equal(ask(WRITER, ping).kind, SHERD_PONG);
     expect_shut_out(&users[LEAVER].keys);
+}
+
+/* libzmq sends a message only once it is complete, so this one is merely too large. The server must
+ * close the connection before it has all of it. */
+static void a_message_is_not_endless(void **state)
+{
+    static uint8_t frame[1 << 20];
+
+    (void)state;
+    for (enum port port = 0; port < PORTS; port++) {
+        struct caller c;
+
+        caller_open(&c, zmq_context, endpoints[port], &users[READER].keys);
+        assert_true(caller_is_admitted(&c));
+        for (size_t sent = 0; sent <= SHERD_MESSAGE_BYTES_MAX; sent += sizeof(frame))
+            assert_true(zmq_send_const(c.socket, frame, sizeof(frame), ZMQ_SNDMORE) >= 0);
+        assert_int_equal(zmq_send_const(c.socket, frame, 1, 0), 1);
+        assert_false(caller_await_close(&c));
+        caller_close(&c);
+    }
 }
 
 static int connect_users(void **state)
@@ -627,7 +651,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_reader_moves_no_clock),
         cmocka_unit_test(only_gateways_and_above_see_other_users),
         cmocka_unit_test(only_nodes_make_nodes),
-        cmocka_unit_test(revocation_holds_on_open_connections),
+        cmocka_unit_test(a_revoked_key_loses_its_connections),
+        cmocka_unit_test(a_message_is_not_endless),
     };
 
     if (argc != 4) return 2;
