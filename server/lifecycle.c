@@ -141,8 +141,10 @@ int sherd_lifecycle_run(struct sherd_lifecycle *node)
     struct run r = {.node = node};
     int rc = 0;
 
-    if (strcmp(conf->store, "lmdb") == 0)
+    if (strcmp(conf->store, "lmdb") == 0) {
+        sherd_notify_starting("checking state_dir");
         rc = sherd_state_dir_check(conf, access->credential, node->init, node->stop);
+    }
     if (rc == -ECANCELED) return 0;
     if (rc == 0) rc = sherd_users_open(conf, access->credential, &access->users);
     if (rc < 0) return rc;

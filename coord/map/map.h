@@ -41,6 +41,7 @@ struct sherd_node {
     char zone[SHERD_ZONE_BYTES_MAX];
     struct sherd_settings settings; /* from `sherd config set --node`; no shared ones */
     uint64_t configured; /* digest of the shared settings in its configuration, as last reported */
+    uint64_t mount;      /* names the mount point of its disk; 0: the root file system, or none */
 };
 
 /* Who voted in one epoch. An incarnation is a number that the keeper gives to one node's memory of

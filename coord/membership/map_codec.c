@@ -11,14 +11,15 @@
 /* The layout: docs/formats.md, "Map" and "Report". */
 enum {
     MAP_MAGIC = 0x70616d73, /* "smap" */
-    MAP_FORMAT = 3,
+    MAP_FORMAT = 4,
+    MAP_FORMAT_WITHOUT_MOUNTS = 3,
     MAP_FORMAT_OLDEST = 2, /* lacks tier, min_shards, has_disk, salvage and the settings */
     HEAD_BYTES = 58,
     CLUSTER_OFFSET = 8,
     VERSION_OFFSET = 16,
     PEEK_OFFSET = HEAD_BYTES - 2, /* of partition_count, the last field of the head */
     NAMESPACE_FIXED_BYTES = 42,
-    NODE_FIXED_BYTES = 28,
+    NODE_FIXED_BYTES = 36,
     POOL_FIXED_BYTES = 2,
     MOVE_BYTES = 11,
     SETTINGS_FIXED_BYTES = 4,
@@ -29,7 +30,7 @@ enum {
     EPOCH_FIXED_BYTES = 8,
     VOTER_BYTES = 6,
     CHECKSUM_BYTES = 8,
-    REPORT_FIXED_BYTES = 2 + 7 * 8 + 4 + 2 + 1 + 1 + 2,
+    REPORT_FIXED_BYTES = 2 + 8 * 8 + 4 + 2 + 1 + 1 + 2,
     REPORT_SETS = 5,
     PARTITION_LOST = 1,
     PARTITION_SALVAGE = 2,
@@ -190,6 +191,7 @@ static uint8_t *put_node(uint8_t *at, const struct sherd_node *n)
     at = put_text(at, text_of(n->zone, SHERD_ZONE_BYTES_MAX));
     at = sherd_bytes_put_u8(at, n->state);
     at = sherd_bytes_put_u64(at, n->configured);
+    at = sherd_bytes_put_u64(at, n->mount);
     return put_settings(at, &n->settings);
 }
 
@@ -511,6 +513,7 @@ static void take_node(struct sherd_bytes_reader *b, uint16_t format, uint16_t in
     out->state = sherd_bytes_take_u8(b);
     sherd_bytes_require(b, out->state <= SHERD_NODE_REMOVED);
     out->configured = sherd_bytes_take_u64(b);
+    if (format > MAP_FORMAT_WITHOUT_MOUNTS) out->mount = sherd_bytes_take_u64(b);
     take_settings(b, 0, SHERD_SETTING_FIRST_SHARED, &out->settings);
 }
 
@@ -719,6 +722,7 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
     at = sherd_bytes_put_u64(at, r->endpoint);
     at = sherd_bytes_put_u64(at, r->serial);
     at = sherd_bytes_put_u64(at, r->lease_term);
+    at = sherd_bytes_put_u64(at, r->mount);
     at = sherd_bytes_put_u32(at, r->term);
     at = sherd_bytes_put_u16(at, r->partitions);
     *at++ =
@@ -760,6 +764,7 @@ int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
     out->endpoint = sherd_bytes_take_u64(&b);
     out->serial = sherd_bytes_take_u64(&b);
     out->lease_term = sherd_bytes_take_u64(&b);
+    out->mount = sherd_bytes_take_u64(&b);
     out->term = sherd_bytes_take_u32(&b);
     out->partitions = sherd_bytes_take_u16(&b);
     uint8_t flags = sherd_bytes_take_u8(&b);

@@ -166,6 +166,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     member->silent_ms = member->down_ms = 0;
     member->endpoint = r->endpoint;
     member->has_disk = r->serial != 0 && !r->is_in_memory;
+    member->mount = r->mount;
     member->is_sealing = r->is_sealing;
     member->refuses = r->refuses;
     if (!r->refuses) member->refuses_ms = 0;
@@ -220,6 +221,11 @@ static bool has_disk(const struct sherd_membership *m, uint16_t node)
 {
     return m->members[node].heard_ms != 0 ? m->members[node].has_disk
                                           : m->map->nodes[node].has_disk;
+}
+
+static uint64_t mount_of(const struct sherd_membership *m, uint16_t node)
+{
+    return m->members[node].heard_ms != 0 ? m->members[node].mount : m->map->nodes[node].mount;
 }
 
 /* Whether the shared settings in the node's configuration are not those that it had before. Only
@@ -285,6 +291,7 @@ static void begin_next(struct sherd_membership *m)
     change_settings(m);
     for (uint16_t i = 0; i < m->map->node_count; i++) {
         m->next->nodes[i].has_disk = has_disk(m, i);
+        m->next->nodes[i].mount = mount_of(m, i);
         if (!has_new_life(m, i)) continue;
         m->next->nodes[i].incarnation = m->members[i].incarnation;
         m->next->nodes[i].since = m->next->next_incarnation;
@@ -373,7 +380,7 @@ static bool is_due(const struct sherd_succession_env *env)
     if (m->config.republish || m->change.action != 0 || m->has_setting || m->has_pause) return true;
     for (uint16_t i = 0; i < m->map->node_count; i++)
         if (has_new_life(m, i) || has_disk(m, i) != m->map->nodes[i].has_disk ||
-            was_reconfigured(m, i))
+            mount_of(m, i) != m->map->nodes[i].mount || was_reconfigured(m, i))
             return true;
     for (uint16_t i = 0; i < m->map->partition_count; i++)
         if (sherd_succession_plan(env, i, &plan)) return true;

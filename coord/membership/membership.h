@@ -49,6 +49,7 @@ struct sherd_report {
     uint64_t endpoint;    /* hash of the one that it listens on (newcomer.h) */
     uint64_t serial;      /* of its store (server/node/serial.h); 0: that is in memory */
     uint64_t lease_term;  /* of the keeper's lease, if it could take that over; otherwise 0 */
+    uint64_t mount;       /* as in struct sherd_node */
     uint32_t term;        /* of the map it holds */
     uint16_t partitions;  /* of that map; the sets below have no bits beyond */
     bool is_store_lost;   /* the operator says so of the one that it had before (newcomer.h) */
@@ -97,6 +98,7 @@ struct sherd_member {
     uint64_t endpoint;    /* likewise, as a hash; before that, as recalled */
     uint64_t map_version; /* sealed */
     bool has_disk;        /* as last reported */
+    uint64_t mount;       /* likewise */
     bool is_sealing;      /* likewise */
     bool refuses;         /* likewise ... */
     uint64_t refuses_ms;  /* ... for so long */

@@ -15,6 +15,7 @@
 #include "server/common/directory.h"
 #include "server/common/map_new.h"
 #include "server/common/map_query.h"
+#include "server/common/mount.h"
 #include "server/lease/lease.h"
 
 enum {
@@ -106,6 +107,8 @@ static bool query(const struct sherd_conf *conf, const struct sherd_credential *
 struct past {
     int node;
     enum { PAST_UNKNOWN, PAST_NO_STORE, PAST_STORE } verdict;
+    bool has_map;
+    uint64_t mount;
 };
 
 /* Any map can prove that the node had a store. Only the keeper's, the newest, proves the opposite.
@@ -118,6 +121,8 @@ static bool judge_past(void *context, bool is_of_keeper, struct sherd_bytes byte
     uint64_t incarnation =
         is_read && past->node < map->node_count ? map->nodes[past->node].incarnation : 0;
 
+    past->has_map |= is_read;
+    if (incarnation != 0) past->mount = map->nodes[past->node].mount;
     free(map);
     if (sherd_newcomer_incarnation(incarnation, true) == incarnation)
         past->verdict = PAST_STORE;
@@ -159,6 +164,41 @@ static int refuse(const struct sherd_conf *conf, int foreign, const struct past 
     return -EPROTO;
 }
 
+static int check_mount(const struct sherd_conf *conf, const struct past *past)
+{
+    char point[PATH_MAX];
+
+    if (!sherd_mount_is_gone(conf->state_dir, past->mount, point)) return 0;
+    log_error("node %d had its store on a file system at %s, and nothing is mounted there: mount "
+              "its disk, or a new one. To rebuild the node on the file system below, make the "
+              "empty folder %s/store-%d and start again",
+              conf->self, point, conf->state_dir, conf->self);
+    return -ENOENT;
+}
+
+/* Only a map tells an empty folder from a bare mount point. An operator who has declared a loss may
+ * have no map left. */
+static int check_empty(const struct sherd_conf *conf, const struct sherd_credential *credential,
+                       bool init, const atomic_bool *stop, struct past *past)
+{
+    uint64_t warning_us = sherd_clock_now_us() + WAIT_US;
+
+    if (sherd_mount_depth(conf->state_dir) == 0) return 0;
+    while (past->verdict == PAST_UNKNOWN && !past->has_map) {
+        if (*stop) return -ECANCELED;
+        if (sherd_clock_now_us() >= warning_us) {
+            log_warn("state_dir %s has no store of node %d: waiting for the keeper or another "
+                     "node, to learn whether it had one on a disk that is not mounted",
+                     conf->state_dir, conf->self);
+            warning_us = UINT64_MAX;
+        }
+        query(conf, credential, init, judge_past, past);
+        if (conf->is_keeper_lost || conf->is_store_lost) break;
+        if (past->verdict == PAST_UNKNOWN) usleep(PAUSE_US);
+    }
+    return check_mount(conf, past);
+}
+
 int sherd_state_dir_check(const struct sherd_conf *conf, const struct sherd_credential *credential,
                           bool init, const atomic_bool *stop)
 {
@@ -173,7 +213,8 @@ int sherd_state_dir_check(const struct sherd_conf *conf, const struct sherd_cred
         bool is_there = access(conf->state_dir, F_OK) == 0;
         int foreign = is_there ? sherd_state_dir_find_idle_store(conf) : -1;
 
-        if (past.verdict == PAST_NO_STORE || (is_there && foreign < 0)) return 0;
+        if (past.verdict == PAST_NO_STORE) return 0;
+        if (is_there && foreign < 0) return check_empty(conf, credential, init, stop, &past);
         if ((!is_there && past.verdict == PAST_STORE) || sherd_clock_now_us() >= end_us)
             return refuse(conf, foreign, &past);
 

@@ -1,9 +1,10 @@
 /* state_dir.h - whether a server's state_dir is the one that it should have.
  *
  * A disk that is not mounted, or that belongs to another node or cluster, must not look like a node
- * that has lost its data. So a server begins a new store only in a folder that exists and holds no
- * foreign store, or when the keeper says that the node never had one. The checks change nothing
- * when they refuse. They return 0, or a negative errno, logged. */
+ * that has lost its data. So a server begins a new store only in a folder that exists, holds no
+ * foreign store and is not on the bare mount point of its last disk, or when the keeper says that
+ * the node never had one. The checks change nothing when they refuse. They return 0, or a negative
+ * errno, logged. */
 #ifndef SHERD_SERVER_NODE_STATE_DIR_H
 #define SHERD_SERVER_NODE_STATE_DIR_H
 
@@ -24,7 +25,8 @@ int sherd_state_dir_find_idle_store(const struct sherd_conf *conf);
 
 /* Before the store is opened. `init` is the option --init. It may wait five seconds for the keeper,
  * or for the servers with which this one shares the folder. That time does not run while
- * etcd is unreachable. -ECANCELED, which is not logged: *stop was set. */
+ * etcd is unreachable. With an empty folder that is no mount point, it waits until it has seen a
+ * map. -ECANCELED, which is not logged: *stop was set. */
 int sherd_state_dir_check(const struct sherd_conf *conf, const struct sherd_credential *credential,
                           bool init, const atomic_bool *stop);
 

@@ -11,6 +11,7 @@
 #include "client/base/log.h"
 #include "coord/membership/newcomer.h"
 #include "coord/membership/nodes.h"
+#include "server/common/mount.h"
 #include "server/common/versions.h"
 #include "server/recovery/census.h"
 #include "server/recovery/compare.h"
@@ -304,6 +305,7 @@ int sherd_background_start(const struct sherd_conf *conf, struct sherd_access *a
     sherd_sealed_init(&b->sealed, (uint16_t)conf->self, life->incarnation);
     b->sealed.report.endpoint = sherd_newcomer_hash(conf->nodes[conf->self].endpoint);
     b->sealed.report.is_in_memory = strcmp(conf->store, "lmdb") != 0;
+    if (!b->sealed.report.is_in_memory) b->sealed.report.mount = sherd_mount_id(conf->state_dir);
     b->sealed.report.is_store_lost = conf->is_store_lost;
     b->sealed.report.configured = sherd_settings_shared(&conf->settings);
     sherd_compare_init(&b->compare, conf->scrub_rate_bytes != 0);

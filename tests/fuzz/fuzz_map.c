@@ -121,7 +121,7 @@ static void check_map(const struct sherd_map *map, size_t encoded_size)
 
 static void check_again(const struct sherd_map *map, struct sherd_bytes encoded)
 {
-    if (((const uint8_t *)encoded.data)[4] == 2) return; /* format 2 is only read */
+    if (((const uint8_t *)encoded.data)[4] < 4) return; /* older formats are only read */
 
     uint8_t *again = malloc(encoded.size);
 
