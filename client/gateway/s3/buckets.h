@@ -9,8 +9,6 @@
 
 #include "client/gateway/s3/bucket.h"
 
-#define S3_BUCKETS_NAMESPACE "default" /* it holds the records */
-
 struct s3_buckets;
 
 /* The caller owns it until `done`. */

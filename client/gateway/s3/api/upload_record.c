@@ -29,21 +29,6 @@ bool s3_upload_id_parse(struct sherd_bytes text, struct s3_group *out)
            sodium_hex2bin(out->bytes, S3_GROUP_BYTES, text.data, text.size, NULL, NULL, NULL) == 0;
 }
 
-bool s3_upload_parse_key(struct sherd_bytes key, uint64_t *bucket, struct sherd_bytes *object_key,
-                         struct s3_group *group)
-{
-    const size_t frame = S3_KEY_BUCKET_BYTES + 1 + S3_GROUP_BYTES;
-    struct s3_fields in = {.rest = key};
-
-    if (key.size <= frame || key.size - frame > S3_OBJECT_KEY_MAX) return false;
-    if (s3_field_take_number(&in, 1) != S3_RECORD_UPLOAD) return false;
-    *bucket = s3_field_take_number(&in, 8);
-    *object_key = s3_field_take_bytes(&in, key.size - frame);
-    if (s3_field_take_number(&in, 1) != 0) return false;
-    s3_field_take_copy(&in, group->bytes, sizeof group->bytes);
-    return true;
-}
-
 static enum s3_algorithm take_algorithm(struct s3_fields *in)
 {
     uint64_t number = s3_field_take_number(in, 1);

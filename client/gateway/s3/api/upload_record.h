@@ -38,10 +38,6 @@ bool s3_upload_id_parse(struct sherd_bytes text, struct s3_group *out);
 
 /* Parsing and decoding accept any bytes, and return false if they are not of this format. */
 
-/* Splits the key of an upload's record. */
-bool s3_upload_parse_key(struct sherd_bytes key, uint64_t *bucket, struct sherd_bytes *object_key,
-                         struct s3_group *group);
-
 void s3_upload_encode(const struct s3_upload *upload, struct gateway_buffer *out);
 bool s3_upload_decode(struct sherd_bytes value, struct s3_upload *out);
 

@@ -3,29 +3,11 @@
 #include <errno.h>
 #include <sherd/async.h>
 
-#include "client/gateway/s3/store/fields.h"
-
 void s3_claim_encode(const struct s3_claim *claim, struct gateway_buffer *out)
 {
-    s3_field_add_number(out, S3_FORMAT, 1);
-    s3_field_add_number(out, claim->is_taken, 1);
-    s3_field_add_number(out, claim->deadline_ms, 8);
-    s3_field_add_number(out, claim->bucket, 8);
-    gateway_buffer_add(out, claim->key.data, claim->key.size);
-}
+    uint8_t bytes[S3_CLAIM_BYTES_MAX];
 
-bool s3_claim_decode(struct sherd_bytes value, struct s3_claim *out)
-{
-    struct s3_fields in = {.rest = value};
-    uint64_t format = s3_field_take_number(&in, 1);
-    uint64_t taken = s3_field_take_number(&in, 1);
-
-    out->is_taken = taken == 1;
-    out->deadline_ms = s3_field_take_number(&in, 8);
-    out->bucket = s3_field_take_number(&in, 8);
-    out->key = in.rest;
-    return !in.has_failed && format == S3_FORMAT && taken <= 1 &&
-           out->key.size <= S3_OBJECT_KEY_MAX;
+    gateway_buffer_add(out, bytes, s3_claim_store(claim, bytes).size);
 }
 
 int s3_txn_claim(struct sherd_txn *txn, const struct s3_place *place, struct s3_group group,
