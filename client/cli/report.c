@@ -3,6 +3,7 @@
 #include <bsd/vis.h>
 #include <errno.h>
 #include <sherd/async.h>
+#include <sherd/shortage.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -105,6 +106,11 @@ int cli_report(const struct cli *cli, enum sherd_outcome outcome, json_t *more, 
     return report(cli, sherd_outcome_exit_code(outcome), sherd_outcome_name(outcome), more, text);
 }
 
+static enum sherd_shortage shortage_of(const struct cli *cli)
+{
+    return *cli->client != NULL ? sherd_shortage_of(*cli->client, 0) : SHERD_SHORTAGE_UNKNOWN;
+}
+
 static bool is_reading(const struct cli *cli)
 {
     return cli->command != NULL && cli->command->only_reads;
@@ -113,6 +119,7 @@ static bool is_reading(const struct cli *cli)
 /* That a read changes nothing need not be said. */
 static const char *text_of(const struct cli *cli, enum sherd_outcome outcome)
 {
+    if (outcome == SHERD_FULL) return sherd_shortage_text(shortage_of(cli));
     if (!is_reading(cli)) return sherd_outcome_text(outcome);
     switch (outcome) {
     case SHERD_NO_QUORUM: return "too few nodes answer";
@@ -164,6 +171,10 @@ static const char *remedy_of(const struct cli *cli, enum sherd_outcome outcome)
     case SHERD_NO_CREDIT: return "; an administrator pays in with 'sherd credit add TENANT N'";
     case SHERD_FULL:
         if (is_in_raft(cli)) return "; delete something, or raise etcd's quota";
+        if (shortage_of(cli) == SHERD_SHORTAGE_QUOTA)
+            return "; delete something, or raise it with 'sherd ns set NAME --quota SIZE'";
+        if (shortage_of(cli) != SHERD_SHORTAGE_UNKNOWN)
+            return "; delete something, or give the nodes more space (see 'sherd du')";
         return "; delete something, raise the quota, or add memory or disk (see 'sherd du')";
     default: return "";
     }

@@ -786,6 +786,11 @@ const char *sherd_engine_refusal_text(struct sherd_engine *e)
     return sherd_refused_describe(&e->peers, e->refusal_text) ? e->refusal_text : NULL;
 }
 
+const struct sherd_shortages *sherd_engine_shortages(const struct sherd_engine *e)
+{
+    return &e->routing.shortages;
+}
+
 bool sherd_engine_is_slow(const struct sherd_engine *e, uint16_t node)
 {
     const struct sherd_peer *p = sherd_peers_of(&e->peers, node);

@@ -46,6 +46,20 @@ static void keep_shards(struct sherd_routing *rt, struct sherd_run *run, struct 
     }
 }
 
+static void note_shortage(struct sherd_routing *rt, const struct sherd_run *run,
+                          const struct sherd_answer *a)
+{
+    const struct sherd_namespaces *all = &rt->current->map->namespaces;
+    const struct sherd_namespace *ns = sherd_namespaces_of_key(all, run->op.key);
+
+    if (!ns) return;
+
+    struct sherd_refused_writes *refused = &rt->shortages.namespaces[ns - all->list];
+
+    *(a->flags & SHERD_ANSWER_QUOTA ? &refused->by_quota_us : &refused->by_store_us) =
+        rt->peers->now_us;
+}
+
 static void on_run_answer(struct sherd_routing *rt, struct sherd_peer *p, struct sherd_answer *a,
                           struct sherd_incoming *in)
 {
@@ -73,6 +87,7 @@ static void on_run_answer(struct sherd_routing *rt, struct sherd_peer *p, struct
     if (is_current && a->kind == SHERD_STATE) sherd_stepper_note_answer(rt->stepper, run, a->slot);
     if (is_current && (a->kind == SHERD_STATE || a->kind == SHERD_PROMISED))
         keep_shards(rt, run, a, in);
+    if (sherd_answer_lacks_space(a, run->op.prepare_round == round)) note_shortage(rt, run, a);
     sherd_stepper_step(rt->stepper, run, &event);
     /* The caller gets the value while it is in the cache, and the next one gets its memory. */
     if (run->op.phase == SHERD_PHASE_DECODING && run->op.found.size >= SHERD_BULKY_BYTES)

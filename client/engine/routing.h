@@ -10,6 +10,7 @@
 #include "client/engine/cluster/freshness.h"
 #include "client/engine/cluster/seeds.h"
 #include "client/engine/operations/step.h"
+#include "client/engine/shortages.h"
 
 /* The owner sets the first group of members and zeroes the rest. */
 struct sherd_routing {
@@ -28,6 +29,7 @@ struct sherd_routing {
 
     sherd_push_handler *push; /* may be set at any time */
     void *push_context;
+    struct sherd_shortages shortages;
     bool has_news; /* a push came or a peer became ready, since the owner last cleared this */
 };
 

@@ -236,6 +236,8 @@ enum sherd_answer_flags {
     /* STATE, to a READ with CHECK: the node has a copy of its shard in memory, beside the one on
      * its disk. The bit is a PAGE's. */
     SHERD_ANSWER_HOT = SHERD_ANSWER_END,
+    /* NACK for lack of space: the limit is the namespace's quota. The bit is a PAGE's. */
+    SHERD_ANSWER_QUOTA = SHERD_ANSWER_END,
 };
 
 struct sherd_answer {

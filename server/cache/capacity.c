@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "coord/map/claim.h"
+#include "coord/map/decision.h"
 #include "coord/operation/chunk.h"
 
 enum {
@@ -13,7 +14,8 @@ enum {
     WITHHELD_SHARDS = 8,
     WITHHELD_PARTS = 4,
     RESERVED_PARTS = 8,
-    AWAITED_MS = 500, /* a writer that still waits has asked again by then */
+    AWAITED_MS = 500,               /* a writer that still waits has asked again by then */
+    LAST_DELETES_BYTES = 256 << 10, /* of a disk, for the deletes of keys that are there */
 };
 
 void sherd_capacity_refresh(struct sherd_capacity *capacity)
@@ -169,6 +171,7 @@ static bool may_be_completed(struct sherd_capacity *capacity, const struct sherd
     uint64_t share =
         sherd_caches_share_of(capacity->caches->partitions, ns, before) + r->shard.size;
 
+    capacity->has_met_quota |= share > most_by_quota(capacity, ns);
     if (share > most_by_quota(capacity, ns)) return false;
     /* What a store holds may include the chunks that this very upload has sent so far. */
     if (ns->kind != SHERD_CACHE) return share <= of->stats.bytes_soft_max;
@@ -235,6 +238,7 @@ static enum sherd_space admit_value(struct sherd_capacity *capacity,
     enum sherd_space in_quota =
         ns->quota_bytes ? space_in_quota(capacity, ns, r->shard.size, growth) : SHERD_SPACE_FREE;
 
+    capacity->has_met_quota = in_quota != SHERD_SPACE_FREE;
     if (in_store == SHERD_SPACE_NONE || in_quota == SHERD_SPACE_NONE ||
         !may_be_completed(capacity, ns, r))
         return SHERD_SPACE_NONE;
@@ -247,17 +251,45 @@ static enum sherd_space admit_value(struct sherd_capacity *capacity,
     return SHERD_SPACE_FREE;
 }
 
-/* A transaction may name absent keys among those that it deletes, and a gateway writes a claim
- * before it deletes. Neither frees anything itself, so they leave half of the reserve for repairs.
- */
-static bool has_room_for_lock_or_claim(const struct sherd_store *store,
-                                       const struct sherd_request *r)
+static bool is_lock(const struct sherd_request *r)
 {
     const unsigned lock = SHERD_META_TOMBSTONE | SHERD_META_PROVISIONAL;
-    bool is_lock = r->kind == SHERD_PREPARE && (r->meta.flags & lock) == lock;
+
+    return r->kind == SHERD_PREPARE && (r->meta.flags & lock) == lock;
+}
+
+/* A gateway writes a claim before it deletes an object, and marks a bucket before it deletes it. */
+static bool is_claim_or_mark(const struct sherd_request *r, const struct sherd_record *record)
+{
+    const struct sherd_entry *old = sherd_record_newest_committed(record);
+
+    return sherd_is_claim(r->key, r->meta.size) ||
+           (sherd_is_bucket_record(r->key, r->meta.size) && old &&
+            !(old->meta.flags & SHERD_META_TOMBSTONE));
+}
+
+/* Whether a delete cannot go on without the request. The claim of a new upload is no such step. */
+static bool is_step_of_delete(const struct sherd_request *r, const struct sherd_record *record)
+{
+    struct sherd_ballot transaction;
+
+    if (sherd_decision_parse(r->key, &transaction)) return (r->flags & SHERD_FROM_RESERVE) != 0;
+    return is_lock(r) ||
+           (is_claim_or_mark(r, record) && (sherd_request_has_home(r) || record->count != 0));
+}
+
+/* A transaction may name absent keys among those that it deletes. Neither such a lock nor a claim
+ * frees anything itself, so they leave half of the reserve for repairs. A disk has a further part
+ * that only deletes may use, and so the steps of a delete go on there. */
+static bool has_room_before_delete(const struct sherd_store *store, const struct sherd_request *r,
+                                   const struct sherd_record *record)
+{
+    size_t kept = record->count != 0 ? 0 : LAST_DELETES_BYTES;
     struct sherd_store_stats stats;
 
-    if (!is_lock && !sherd_is_claim(r->key, r->meta.size)) return false;
+    if (!store->ops->limit && is_step_of_delete(r, record))
+        return store->ops->has_room(store, r->key.size + r->shard.size + kept, 0, true);
+    if (!is_lock(r) && !is_claim_or_mark(r, record)) return false;
     store->ops->stats(store, &stats);
     return store->ops->has_room(store, r->key.size, (stats.bytes_max - stats.bytes_soft_max) / 2,
                                 true);
@@ -270,16 +302,17 @@ enum sherd_space sherd_capacity_admit(struct sherd_capacity *capacity,
     const struct sherd_store *store = sherd_stores_of(capacity->caches->stores, r->partition);
     const struct sherd_namespace *ns;
 
+    capacity->has_met_quota = false;
     if (r->kind != SHERD_PREPARE && r->kind != SHERD_INSERT && r->kind != SHERD_ABORT &&
         r->kind != SHERD_PROMISE)
         return SHERD_SPACE_FREE;
     ns = sherd_namespaces_of_partition(&capacity->caches->partitions->namespaces, r->partition);
     if (ns && r->kind == SHERD_PREPARE && !(r->flags & SHERD_FROM_RESERVE) &&
-        !(r->meta.flags & SHERD_META_TOMBSTONE) && !sherd_is_claim(r->key, r->meta.size))
+        !(r->meta.flags & SHERD_META_TOMBSTONE) && !is_claim_or_mark(r, record))
         return admit_value(capacity, ns, r, record);
     if (store->ops->has_room(store, r->key.size, r->shard.size,
                              sherd_request_may_use_reserve(r, record)) ||
-        has_room_for_lock_or_claim(store, r))
+        has_room_before_delete(store, r, record))
         return SHERD_SPACE_FREE;
     return prospect(capacity, store, r->shard.size, false);
 }

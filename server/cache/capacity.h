@@ -50,6 +50,7 @@ struct sherd_namespace_capacity {
 struct sherd_capacity {
     struct sherd_caches *caches;
 
+    bool has_met_quota; /* the request that was last judged finds no space in its quota */
     struct sherd_store_capacity memory, disk;
     struct sherd_namespace_capacity namespaces[SHERD_NAMESPACES_MAX]; /* by place in the map */
 };

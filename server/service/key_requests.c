@@ -333,6 +333,8 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r,
     note_shards(k, r, &answer);
     if (space == SHERD_SPACE_COMING && is_for_lack_of_space(&answer))
         answer.flags |= SHERD_ANSWER_BUSY;
+    if (is_for_lack_of_space(&answer) && k->eviction->capacity.has_met_quota)
+        answer.flags |= SHERD_ANSWER_QUOTA;
     note_answer(k, r, &answer);
     answer.epoch = state->epoch;
     add_answer(k, r, &answer, &source, reply);

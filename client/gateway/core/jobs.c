@@ -1,6 +1,7 @@
 #include "client/gateway/core/jobs.h"
 
 #include <bsd/stdlib.h>
+#include <sherd/shortage.h>
 #include <sys/param.h>
 
 #include "client/base/clock.h"
@@ -225,4 +226,10 @@ const char *gateway_outcome_text(enum sherd_outcome outcome)
         return "the write is uncertain: it may or may not take effect, at most once";
     default: return sherd_outcome_text(outcome);
     }
+}
+
+const char *gateway_write_text(struct sherd_client *client, uint32_t ns, enum sherd_outcome outcome)
+{
+    return outcome == SHERD_FULL ? sherd_shortage_text(sherd_shortage_of(client, ns))
+                                 : gateway_outcome_text(outcome);
 }

@@ -30,4 +30,8 @@ void gateway_jobs_submit(struct gateway_jobs *jobs, struct gateway_job *job);
 /* One line for an error reply that names the cause, and the limit if there is one. */
 const char *gateway_outcome_text(enum sherd_outcome outcome);
 
+/* The same for a write of `client` to the namespace `ns`: FULL then names the limit. */
+const char *gateway_write_text(struct sherd_client *client, uint32_t ns,
+                               enum sherd_outcome outcome);
+
 #endif

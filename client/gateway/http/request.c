@@ -238,5 +238,5 @@ bool http_fail_outcome(struct http_request *r, enum sherd_outcome outcome)
 {
     r->failure = outcome;
     return http_fail(r, status_of(outcome), sherd_outcome_name(outcome), "%s",
-                     gateway_outcome_text(outcome));
+                     gateway_write_text(r->server->client, r->ns, outcome));
 }

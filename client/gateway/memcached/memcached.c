@@ -127,6 +127,10 @@ static void on_job_done(struct gateway_job *job, enum sherd_outcome outcome)
 
     call->outcome = outcome;
     memcached_storage_finish(&call->operation, outcome);
+    if (outcome == SHERD_FULL)
+        call->operation.result.reason = gateway_write_text(
+            gateway_loop_client(gateway_connection_thread(call->reply->connection)->loop),
+            call->operation.key.ns, outcome);
     end_call(call);
 }
 

@@ -94,7 +94,8 @@ static void on_done(struct sherd_op *op)
 
     if (op->outcome == SHERD_TOO_BIG)
         reply.text = "the value is above 4 MiB, or above the limit of its namespace";
-    if (op->outcome == SHERD_DENIED) reply.text = gateway_outcome_text(op->outcome);
+    if (op->outcome == SHERD_DENIED || op->outcome == SHERD_FULL)
+        reply.text = gateway_write_text(gateway_loop_client(r->all->loop), op->ns, op->outcome);
     if (op->outcome == SHERD_OK && op->kind == SHERD_OP_GET) {
         reply.value = (struct sherd_bytes){op->result.data, op->result.size};
         reply.attributes = op->result.attributes;

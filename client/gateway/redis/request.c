@@ -82,6 +82,15 @@ static bool restart(struct redis_request *request)
     return true;
 }
 
+static void write_shortage(struct redis_writer *out, const struct redis_request *request)
+{
+    const struct gateway_thread *thread = gateway_connection_thread(request->reply->connection);
+
+    redis_write_error(
+        out, "ERR FULL: %s",
+        gateway_write_text(gateway_loop_client(thread->loop), request->job.keys[0].ns, SHERD_FULL));
+}
+
 static void done(struct gateway_job *job, enum sherd_outcome outcome)
 {
     struct redis_request *request = (struct redis_request *)job;
@@ -95,6 +104,8 @@ static void done(struct gateway_job *job, enum sherd_outcome outcome)
         struct redis_writer out = begin_reply(request);
         if (is_abandoned)
             redis_write_error(&out, "%s", request->abandoned);
+        else if (outcome == SHERD_FULL)
+            write_shortage(&out, request);
         else
             redis_write_failure(&out, outcome);
     }

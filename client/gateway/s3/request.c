@@ -179,6 +179,10 @@ bool s3_fail_outcome(struct s3_request *r, enum sherd_outcome outcome)
 
     r->failure = outcome;
     if (s3_error_status(error) < MHD_HTTP_INTERNAL_SERVER_ERROR) return s3_fail(r, error);
+
+    /* A bucket that does not exist yet has no namespace, and only its record is written. */
+    uint32_t ns = r->bucket.ns != 0 ? r->bucket.ns : s3_buckets_ns(r->server->buckets);
+
     return s3_fail_with(r, error, "%s: %s", sherd_outcome_name(outcome),
-                        gateway_outcome_text(outcome));
+                        gateway_write_text(r->client, ns, outcome));
 }

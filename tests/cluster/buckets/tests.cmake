@@ -1,0 +1,2 @@
+# What becomes of S3 buckets on a full store, in a backup, after a loss and when rules change.
+sherd_add_script(cluster buckets_full SECONDS 25)
