@@ -1,5 +1,5 @@
 #!/bin/sh
-# upgrade.sh: a cluster that the last release wrote (tests/fixtures/make.sh) opens and reads back
+# upgrade.sh: a cluster of store format 4 (tests/fixtures/make_store_4.sh) opens and reads back
 # whole, at other addresses, and again after it was written in the present formats.
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
@@ -7,16 +7,6 @@
 . "$(dirname "$0")/../../fixtures/values.sh"
 # shellcheck source=tests/cluster/harness/by_hand.sh
 . "$(dirname "$0")/../harness/by_hand.sh"
-
-has() { # NAMESPACE KEY VALUE
-    expect 0 sherd -n "$1" get "$2" --timeout 30000
-    [ "$(cat "$out")" = "$3" ] || fail "$2 is '$(cat "$out")' instead of '$3'"
-}
-
-has_file() { # NAMESPACE KEY
-    expect 0 sherd -n "$1" get "$2" --timeout 30000
-    cmp "$out" "$work/$2" || fail "$2 has changed"
-}
 
 reads_back_whole() {
     has default small apple
