@@ -163,6 +163,9 @@ static void name_line(const struct picture *p, const json_t *line, char out[TITL
     if (json_object_get(line, "record")) /* the ceiling has no values */
         snprintf(name, sizeof(name), "%s, records of %.0f", text_at(line, "workload"),
                  number_at(line, "record"));
+    else if (p->same && json_object_get(line, "engine"))
+        snprintf(name, sizeof(name), "%s, %s, %.0f %s", text_at(line, "engine"),
+                 text_at(line, "of"), number_at(line, p->same), p->same_label);
     else if (p->same)
         snprintf(name, sizeof(name), "%s, %.0f %s", text_at(line, "workload"),
                  number_at(line, p->same), p->same_label);
@@ -446,6 +449,11 @@ static void write_comparison(FILE *page, const json_t *one, const char *workload
             number_at(one, times));
 }
 
+static bool is_comparison(const json_t *line)
+{
+    return strcmp(text_at(line, "workload"), "compare") == 0;
+}
+
 static void write_comparisons(FILE *page, json_t *all)
 {
     bool begun = false;
@@ -454,7 +462,7 @@ static void write_comparisons(FILE *page, json_t *all)
 
     json_array_foreach(all, i, one)
     {
-        if (strcmp(text_at(one, "workload"), "compare") != 0) continue;
+        if (!is_comparison(one)) continue;
         if (!begun)
             fputs("\n| store | sherd's run | bytes | in flight | operations a second | sherd, "
                   "times as many |\n"
@@ -464,6 +472,48 @@ static void write_comparisons(FILE *page, json_t *all)
         write_comparison(page, one, "write", "write_ops_s", "sherd_writes_times");
         write_comparison(page, one, "read", "read_ops_s", "sherd_reads_times");
         write_comparison(page, one, text_at(one, "of"), "their_ops_s", "sherd_times");
+    }
+}
+
+static bool is_engine(const json_t *line) { return json_object_get(line, "engine") != NULL; }
+
+static void write_engines(FILE *page, json_t *all)
+{
+    bool begun = false;
+    json_t *one;
+    size_t i;
+
+    json_array_foreach(all, i, one)
+    {
+        if (!is_engine(one)) continue;
+        if (!begun)
+            fputs("\n| engine | run | bytes | in flight | operations a second | p50, us | p99, us | "
+                  "servers' CPU, us an operation | client's | memory, MB |\n"
+                  "| - | - | -: | -: | -: | -: | -: | -: | -: | -: |\n",
+                  page);
+        begun = true;
+        fprintf(page, "| %s | %s | %.0f | %.0f | %.0f | %.0f | %.0f | %.0f | %.0f | %.0f |\n",
+                text_at(one, "engine"), text_at(one, "of"), number_at(one, "value"),
+                number_at(one, "depth"), number_at(one, "ops_s"), number_at(one, "p50_us"),
+                number_at(one, "p99_us"), number_at(one, "server_cpu_us"),
+                number_at(one, "client_cpu_us"), number_at(one, "resident_bytes") / 1e6);
+    }
+}
+
+/* What has no table of its own is listed as it is, so that no result is missing from the page. */
+static void write_others(FILE *page, json_t *all)
+{
+    bool begun = false;
+    json_t *one;
+    size_t i;
+
+    json_array_foreach(all, i, one)
+    {
+        if (is_run(one) || is_engine(one) || is_comparison(one)) continue;
+        fputs(begun ? "    " : "\nOther results:\n\n    ", page);
+        begun = true;
+        json_dumpf(one, page, JSON_ENCODE_ANY | JSON_REAL_PRECISION(10));
+        fputc('\n', page);
     }
 }
 
@@ -488,6 +538,8 @@ static void write_page(FILE *page, FILE *plot, const struct input *in)
     show_seconds(page, plot, in->series);
     write_runs(page, all);
     write_comparisons(page, all);
+    write_engines(page, all);
+    write_others(page, all);
 }
 
 static int check_gnuplot(void)

@@ -69,6 +69,20 @@ for begun in '| file (100 % read, latest) |' \
     grep -qF "$begun" "$results/report.md" || fail "no '$begun' in: $(cat "$results/report.md")"
 done
 
+# The engines have a table, and a line each. No other result is dropped.
+for engine in erasure raft; do
+    for depth in 1 4 16; do
+        echo '{"workload":"engines","engine":"'$engine'","of":"a","value":8,"depth":'$depth',"ops_s":5,' \
+            '"p50_us":1,"p99_us":2,"server_cpu_us":3,"client_cpu_us":4,"resident_bytes":6000000}'
+    done
+done >"$results/more.json"
+echo '{"workload":"rebuild","seconds":1.5}' >>"$results/more.json"
+expect 0 bench report "$results"
+for begun in '| raft | a | 8 | 16 | 5 | 1 | 2 | 3 | 4 | 6 |' '{"workload": "rebuild", "seconds": 1.5}'; do
+    grep -qF "$begun" "$results/report.md" || fail "no '$begun' in: $(cat "$results/report.md")"
+done
+grep -q "title 'erasure, a, 8 bytes', .* title 'raft, a, 8 bytes'" "$results/drawn" || fail "the engines share a line"
+
 echo '{"workload":"a","verify":true,"not_begun":9,"ops_s":0,"latency_us":{"p99":0}}' >"$results/more.json"
 expect 0 bench report "$results"
 grep -qF '| a, verified, **9 not begun** |' "$results/report.md" || fail "overload: $(cat "$results/report.md")"
