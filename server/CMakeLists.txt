@@ -7,7 +7,7 @@ target_link_libraries(sherd_server_core
   PUBLIC sherd_client_core sherd_coord sherd_ecc PkgConfig::CZMQ PkgConfig::ZMQ PkgConfig::JANSSON
     PkgConfig::MHD PkgConfig::SYSTEMD PkgConfig::BSD Threads::Threads
   PRIVATE sherd_flags PkgConfig::LMDB PkgConfig::CURL PkgConfig::LZ4 PkgConfig::SODIUM
-    PkgConfig::HIREDIS)
+    PkgConfig::HIREDIS PkgConfig::CRYPTO)
 
 add_executable(sherd_server main.c accept.c getpid.c)
 set_target_properties(sherd_server PROPERTIES OUTPUT_NAME sherd-server SHERD_HOT ON)

@@ -139,11 +139,11 @@ void sherd_files_warn_of_missing(const struct sherd_conf *conf)
     const struct {
         const char *setting, *path, *meaning;
     } files[] = {
-        {"state_dir", conf->has_state_dir ? conf->state_dir : "", first_start},
-        {"keeper_dir", conf->keeper_dir, first_start},
-        {"tls_cert_path", conf->gateway.tls_cert_path, of_gateways},
-        {"tls_key_path", conf->gateway.tls_key_path, of_gateways},
-        {"jwks_path", conf->gateway.jwks_path, of_gateways},
+        {"state_dir",     conf->has_state_dir ? conf->state_dir : "", first_start},
+        {"keeper_dir",    conf->keeper_dir,                           first_start},
+        {"tls_cert_path", conf->gateway.tls_cert_path,                of_gateways},
+        {"tls_key_path",  conf->gateway.tls_key_path,                 of_gateways},
+        {"jwks_path",     conf->gateway.jwks_path,                    of_gateways},
     };
 
     for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)

@@ -12,6 +12,7 @@
 #include "coord/membership/map_codec.h"
 #include "coord/membership/newcomer.h"
 #include "server/access/zap.h"
+#include "server/files.h"
 #include "server/keeper/election/candidate.h"
 #include "server/monitor/monitor.h"
 #include "server/node/state_dir.h"
@@ -141,6 +142,7 @@ int sherd_lifecycle_run(struct sherd_lifecycle *node)
     struct run r = {.node = node};
     int rc = 0;
 
+    sherd_files_check(conf); /* a node without etcd or an origin still serves its shards */
     if (strcmp(conf->store, "lmdb") == 0) {
         sherd_notify_starting("checking state_dir");
         rc = sherd_state_dir_check(conf, access->credential, node->init, node->stop);

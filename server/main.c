@@ -6,6 +6,7 @@
 #include "client/base/conf.h"
 #include "client/base/standard.h"
 #include "server/accept.h"
+#include "server/files.h"
 #include "server/lifecycle.h"
 #include "server/options.h"
 #include "server/security.h"
@@ -61,7 +62,10 @@ int main(int argc, char **argv)
     if (rc == -ENXIO || rc == -ENOMEM || rc == -EMFILE)
         sherd_daemon_fail(SHERD_EXIT_ENVIRONMENT, "%s", error);
     if (rc < 0) sherd_daemon_fail(SHERD_EXIT_USAGE, "%s", error);
-    if (!options.is_check_only) {
+    if (options.is_check_only) {
+        sherd_files_warn_of_missing(&options.conf);
+        rc = sherd_files_check(&options.conf) ? 0 : SHERD_EXIT_USAGE;
+    } else {
         catch_signals();
         rc = join_and_serve(&options, credential.is_node ? &credential : NULL);
     }

@@ -44,7 +44,7 @@ static const struct sherd_option table[] = {
              "last resort, for one start: older and deleted values may come back, and the newer "
              "store is refused from then on. A store that an empty one has replaced is rebuilt, "
              "with or without this: keep another copy"},
-    {"check", .letter = 'n', .help = "only check the configuration", .has_no_variable = true},
+    {"check", .letter = 'n', .help = "only check the configuration, and the files that it names", .has_no_variable = true},
     {0},
 };
 /* clang-format on */
