@@ -19,6 +19,7 @@ build="binutils libc6-dev ninja-build pkg-config libisal-dev libzmq3-dev libczmq
     libmosquitto-dev libsqlite3-dev libsystemd-dev
     scdoc dpkg-dev file"
 tests="libcmocka-dev clang-22 clang-format-22 clang-tidy-22 libclang-rt-22-dev git patch
+    flake8 mypy
     e2fsprogs iproute2 nftables" # network namespaces: tests/chaos/run.sh
 # The clients that the gateway must serve, and the servers that it is compared with.
 demo="curl redis-tools libmemcached-tools"

@@ -1,5 +1,5 @@
 # Style and structure, checked as tests.
-foreach(name IN ITEMS dashboard folders layers layers_refuse promises words)
+foreach(name IN ITEMS dashboard folders layers layers_refuse promises python words)
   sherd_add_script(lint ${name})
 endforeach()
 # These two run at the lowest priority, in the time that the other tests leave over.

@@ -28,7 +28,8 @@ echo 'recovery_rate = "1"' >>"$cluster/node-3.conf"
 node wipe 3
 : >"$cluster/node-3.log"
 node start 3
-file_says "$cluster/node-3.log" 'map 2, live 2'
+# A node that has not heard this when the keeper goes waits for the next keeper.
+for number in 1 2 3 4 5; do file_says "$cluster/node-$number.log" 'map 2, live 2'; done
 node kill 3
 sed -i '/^recovery_rate/d' "$cluster/node-3.conf"
 rebuild_without_keeper
