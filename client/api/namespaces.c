@@ -4,6 +4,7 @@
 #include <sherd/origin.h>
 #include <sys/param.h>
 
+#include "client/api/buckets/catalog.h"
 #include "client/api/client.h"
 #include "client/api/nodes.h"
 #include "client/base/clock.h"
@@ -399,6 +400,8 @@ int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rul
     if (rules == 0 || rules > SHERD_RULES_ALL || (rules & SHERD_RULE_TENANT)) return -EINVAL;
     if ((rules & SHERD_NS_ORDER) && ns->order == SHERD_NS_DEFAULT_ORDER) return -EINVAL;
     if (rc == 0) rc = find_pool(c, ns->pool, &wanted, outcome);
+    if (rc == 0 && *outcome == SHERD_OK && (rules & SHERD_NS_ORDER) && !wanted.ns.ordered)
+        rc = sherd_catalog_check_unordering(c, wanted.ns.name, outcome);
     if (rc < 0 || *outcome != SHERD_OK) return rc;
     if (rules & (SHERD_NS_ORIGIN | SHERD_NS_WRITE)) return set_origin(c, &wanted, outcome);
     return check_and_change(c, &wanted, false, outcome);

@@ -1,5 +1,6 @@
 #include "client/report/losses.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -82,23 +83,50 @@ void report_losses_count(struct sherd_client *client, uint64_t estimate, struct 
         *out = (struct report_losses){.values = MAX(out->values, estimate)};
 }
 
-static int delete_in(struct sherd_client *client, const char *name, uint32_t ns, void *context,
-                     enum sherd_outcome *outcome)
+struct deletion {
+    sherd_lost_object_fn *each;
+    void *context;
+    uint64_t deleted;
+};
+
+static int delete_objects_in(struct sherd_client *client, const char *name, uint32_t, void *context,
+                             enum sherd_outcome *outcome)
 {
-    uint64_t *total = context, deleted = 0;
+    const struct deletion *d = context;
+
+    return sherd_object_delete_lost(client, name, d->each, d->context, outcome);
+}
+
+static int delete_values_in(struct sherd_client *client, const char *, uint32_t ns, void *context,
+                            enum sherd_outcome *outcome)
+{
+    struct deletion *d = context;
+    uint64_t deleted = 0;
     int rc = sherd_delete_lost(client, ns, &deleted, outcome);
 
-    (void)name;
-    *total += deleted;
+    d->deleted += deleted;
     if (rc < 0 || !has_ended(*outcome)) return rc;
     rc = sherd_delete_lost(client, ns | SHERD_NS_RESERVED, &deleted, outcome);
-    *total += deleted;
+    d->deleted += deleted;
     return rc;
 }
 
-int report_losses_delete(struct sherd_client *client, uint64_t *deleted,
-                         enum sherd_outcome *outcome)
+int report_losses_delete(struct sherd_client *client, sherd_lost_object_fn *each, void *context,
+                         uint64_t *deleted, enum sherd_outcome *outcome)
 {
-    *deleted = 0;
-    return visit_stores(client, delete_in, deleted, outcome);
+    struct deletion d = {.each = each, .context = context};
+    int rc = visit_stores(client, delete_objects_in, &d, outcome);
+
+    if (rc == 0 && *outcome == SHERD_OK) rc = visit_stores(client, delete_values_in, &d, outcome);
+    *deleted = d.deleted;
+    return rc;
+}
+
+struct sherd_bytes report_object_url(const struct sherd_lost_object *object,
+                                     char out[REPORT_OBJECT_TEXT])
+{
+    size_t size = (size_t)snprintf(out, REPORT_OBJECT_TEXT, "s3://%s/", object->bucket);
+
+    if (object->key.size > 0) memcpy(out + size, object->key.data, object->key.size);
+    return (struct sherd_bytes){out, size + object->key.size};
 }

@@ -4,7 +4,7 @@
 #ifndef SHERD_CLIENT_REPORT_LOSSES_H
 #define SHERD_CLIENT_REPORT_LOSSES_H
 
-#include <sherd/sherd.h>
+#include <sherd/buckets.h>
 
 struct report_losses {
     uint64_t values;
@@ -23,9 +23,15 @@ struct report_losses {
  * stays. */
 void report_losses_count(struct sherd_client *client, uint64_t estimate, struct report_losses *out);
 
-/* As sherd_delete_lost(), for all namespaces. Lost partitions are passed over, and leave the
- * outcome OK. */
-int report_losses_delete(struct sherd_client *client, uint64_t *deleted,
-                         enum sherd_outcome *outcome);
+/* As sherd_object_delete_lost() and then sherd_delete_lost(), for all namespaces. Lost partitions
+ * are passed over, and leave the outcome OK. */
+int report_losses_delete(struct sherd_client *client, sherd_lost_object_fn *each, void *context,
+                         uint64_t *deleted, enum sherd_outcome *outcome);
+
+enum { REPORT_OBJECT_TEXT = sizeof("s3:///") + SHERD_BUCKET_NAME_SIZE + SHERD_KEY_MAX };
+
+/* "s3://bucket/key", as a view of `out`. */
+struct sherd_bytes report_object_url(const struct sherd_lost_object *object,
+                                     char out[REPORT_OBJECT_TEXT]);
 
 #endif

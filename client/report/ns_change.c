@@ -280,7 +280,62 @@ bool report_ns_begin(struct sherd_client *client, const struct sherd_ns *first, 
     return strlcpy(out->name, name, sizeof(out->name)) < sizeof(out->name);
 }
 
-int report_ns_submit(struct sherd_client *client, const struct report_ns_change *c,
+struct report_ns_buckets report_ns_find_buckets(struct sherd_client *client, const char *name)
+{
+    struct report_ns_buckets buckets = {};
+    enum sherd_outcome outcome = SHERD_OK;
+
+    buckets.is_complete =
+        sherd_bucket_list(client, name, &buckets.found, &outcome) == 0 && outcome == SHERD_OK;
+    return buckets;
+}
+
+const char *report_ns_show_buckets(const struct sherd_buckets *buckets, char *out, size_t size)
+{
+    constexpr size_t spare = SHERD_BUCKET_NAME_SIZE + sizeof(",  and 18446744073709551615 more");
+    size_t used = strlcpy(out, buckets->count == 1 ? "the S3 bucket" : "the S3 buckets", size);
+    size_t shown = 0;
+
+    for (; shown < buckets->count && used + spare < size; shown++)
+        used += (size_t)snprintf(out + used, size - used, "%s %s", shown > 0 ? "," : "",
+                                 buckets->list[shown].name);
+    if (shown < buckets->count)
+        (void)snprintf(out + used, size - used, " and %zu more", buckets->count - shown);
+    return out;
+}
+
+json_t *report_ns_buckets_json(const struct sherd_buckets *buckets)
+{
+    json_t *names = json_array();
+
+    for (size_t i = 0; i < buckets->count; i++)
+        json_array_append_new(names, json_string(buckets->list[i].name));
+    return names;
+}
+
+json_t *report_ns_dropped_json(const char *name, const struct sherd_buckets *buckets)
+{
+    return json_pack("{s:s, s:o*}", "dropped", name, "buckets",
+                     buckets->count > 0 ? report_ns_buckets_json(buckets) : nullptr);
+}
+
+/* The list of all buckets is in `default`. */
+static void explain_needed_order(struct sherd_client *client, struct report_ns_change *c,
+                                 const struct sherd_ns *ns)
+{
+    struct report_ns_buckets buckets =
+        report_ns_find_buckets(client, strcmp(ns->name, "default") == 0 ? nullptr : ns->name);
+    char names[REPORT_NS_WHY_SIZE / 2];
+
+    if (buckets.found.count > 0)
+        refuse(c, REPORT_NS_ORDERED,
+               "off would break %s, which %s listed in order; nothing changed",
+               report_ns_show_buckets(&buckets.found, names, sizeof(names)),
+               buckets.found.count == 1 ? "is" : "are");
+    free(buckets.found.list);
+}
+
+int report_ns_submit(struct sherd_client *client, struct report_ns_change *c,
                      const struct sherd_ns *ns, enum sherd_outcome *outcome)
 {
     unsigned rules = 0;
@@ -289,7 +344,13 @@ int report_ns_submit(struct sherd_client *client, const struct report_ns_change 
     if (c->action == REPORT_NS_DROP) return sherd_ns_drop(client, ns->name, outcome);
     for (enum report_ns_option option = 0; option < REPORT_NS_OPTIONS; option++)
         if (c->given[option]) rules |= options[option].rules;
-    return sherd_ns_set(client, ns, rules, outcome);
+
+    int rc = sherd_ns_set(client, ns, rules, outcome);
+
+    if (rc == 0 && *outcome == SHERD_CONFLICT && (rules & SHERD_NS_ORDER) &&
+        ns->order == SHERD_NS_UNORDERED)
+        explain_needed_order(client, c, ns);
+    return rc;
 }
 
 static const char *explain_no_quorum(const struct report_ns_change *c)
@@ -309,6 +370,7 @@ const char *report_ns_refusal(const struct report_ns_change *c, const struct she
 {
     switch (outcome) {
     case SHERD_CONFLICT:
+        if (c->why[0] != '\0') return c->why;
         if (strcmp(ns->name, SHERD_LEDGER_NAMESPACE) == 0)
             return "this namespace is the ledger's: only 'sherd accounting on' creates it, it "
                    "cannot be dropped, and it takes no TTL, quota, size limit, origin or search";

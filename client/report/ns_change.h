@@ -3,7 +3,8 @@
 #ifndef SHERD_CLIENT_REPORT_NS_CHANGE_H
 #define SHERD_CLIENT_REPORT_NS_CHANGE_H
 
-#include <sherd/sherd.h>
+#include <jansson.h>
+#include <sherd/buckets.h>
 
 enum report_ns_option {
     /* These are fixed when the namespace is created. */
@@ -30,7 +31,7 @@ enum report_ns_option {
 
 enum report_ns_action { REPORT_NS_CREATE, REPORT_NS_SET, REPORT_NS_DROP };
 
-enum { REPORT_NS_WHY_SIZE = 256 };
+enum { REPORT_NS_WHY_SIZE = 512 };
 
 struct report_ns_change {
     enum report_ns_action action;
@@ -51,11 +52,33 @@ bool report_ns_begin(struct sherd_client *client, const struct sherd_ns *first, 
 bool report_ns_choose(struct report_ns_change *change, struct sherd_ns *ns);
 
 /* Asks the cluster for the change. Returns 0 or a negative errno. */
-int report_ns_submit(struct sherd_client *client, const struct report_ns_change *change,
+int report_ns_submit(struct sherd_client *client, struct report_ns_change *change,
                      const struct sherd_ns *ns, enum sherd_outcome *outcome);
 
 /* What an outcome of report_ns_submit() means, or NULL if its usual text says all. */
 const char *report_ns_refusal(const struct report_ns_change *change, const struct sherd_ns *ns,
                               enum sherd_outcome outcome);
+
+/* The S3 buckets of a namespace, which a drop destroys. */
+struct report_ns_buckets {
+    struct sherd_buckets found; /* the caller frees its list */
+    bool is_complete;           /* otherwise there may be more */
+};
+
+static inline bool report_ns_may_have_buckets(const struct sherd_ns *ns)
+{
+    return ns->engine == SHERD_NS_EC && ns->kind == SHERD_NS_STORE;
+}
+
+struct report_ns_buckets report_ns_find_buckets(struct sherd_client *client, const char *name);
+
+/* "the S3 buckets a, b and 3 more", with as many names as fit. There must be one. Returns `out`. */
+const char *report_ns_show_buckets(const struct sherd_buckets *buckets, char *out, size_t size);
+
+/* An array of the names. */
+json_t *report_ns_buckets_json(const struct sherd_buckets *buckets);
+
+/* The answer to a drop. */
+json_t *report_ns_dropped_json(const char *name, const struct sherd_buckets *buckets);
 
 #endif

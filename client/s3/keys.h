@@ -6,6 +6,7 @@
  *   c group [blob]               a claim on a group, or on one blob of it (claim.h)
  *   u bucket key 0 group         a multipart upload
  *   p group number               a part of it
+ *   R [name]                     a restore of the namespace, or of this bucket, has not ended
  *
  * Numbers are big-endian, so that keys sort by them. A blob is the body of one PutObject or
  * UploadPart. A group holds the blobs of one object or upload, and is never shared.
@@ -22,6 +23,7 @@
 
 enum s3_record_kind {
     S3_RECORD_BUCKET = 'B',
+    S3_RECORD_RESTORE = 'R',
     S3_RECORD_CLAIM = 'c',
     S3_RECORD_PIECE = 'd',
     S3_RECORD_HEAD = 'o',
@@ -96,6 +98,12 @@ static inline struct sherd_bytes s3_key_in_group(struct s3_key *out, enum s3_rec
 static inline struct sherd_bytes s3_key_bucket(struct s3_key *out, const char *name)
 {
     s3_key_begin(out, S3_RECORD_BUCKET);
+    return s3_key_add(out, name, strlen(name));
+}
+
+static inline struct sherd_bytes s3_key_restore(struct s3_key *out, const char *name)
+{
+    s3_key_begin(out, S3_RECORD_RESTORE);
     return s3_key_add(out, name, strlen(name));
 }
 

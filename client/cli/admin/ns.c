@@ -1,6 +1,7 @@
 /* ns.c - namespaces: keys of their own, with a code and rules of their own. */
 #include <sherd/config.h>
 #include <sherd/origin.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/base/ns_json.h"
@@ -274,31 +275,49 @@ static int run_set(struct cli *cli)
 }
 
 static int confirm_drop(const struct cli *cli, const struct cli_session *s,
-                        const struct sherd_ns *ns)
+                        const struct sherd_ns *ns, const struct report_ns_buckets *buckets)
 {
-    char text[CLI_LINE_SIZE];
+    char text[CLI_LINE_SIZE], names[CLI_LINE_SIZE / 2] = "";
+    bool has_buckets = buckets->found.count > 0;
 
     if (!cli_confirm_is_needed(cli) || strcmp(ns->name, "default") == 0) return 0; /* it stays */
-    snprintf(text, sizeof(text), "The namespace '%s' (a %s) and all keys in it will be deleted.",
-             ns->name, sherd_ns_words.kinds[ns->kind]);
+    if (has_buckets) report_ns_show_buckets(&buckets->found, names, sizeof(names));
+    snprintf(text, sizeof(text), "The namespace '%s' (a %s) and all keys in it will be deleted.%s%s%s%s",
+             ns->name, sherd_ns_words.kinds[ns->kind], has_buckets ? "\nThat destroys " : "", names,
+             has_buckets ? ", with all objects." : "",
+             buckets->is_complete ? "" : "\nIt may hold S3 buckets that cannot be listed now.");
     return cli_confirm(cli, s, text);
+}
+
+static int print_dropped(const struct cli *cli, const char *name,
+                         const struct sherd_buckets *buckets)
+{
+    char names[CLI_LINE_SIZE] = "";
+
+    if (cli->options.json) return cli_print_json(report_ns_dropped_json(name, buckets));
+    if (buckets->count > 0) report_ns_show_buckets(buckets, names, sizeof(names));
+    printf("%s and all that was in it are gone%s%s\n", name, buckets->count > 0 ? ", with " : "",
+           names);
+    return CLI_OK;
 }
 
 static int run_drop(struct cli *cli)
 {
     struct cli_session session;
     struct sherd_ns ns = {0};
+    struct report_ns_buckets buckets = {.is_complete = true};
     int code = cli_session_open(cli, CLI_TIMEOUT_MS, &session);
 
     if (code != 0) return code;
     code = find(cli, &session, &ns);
-    if (code == 0) code = confirm_drop(cli, &session, &ns);
+    if (code == 0 && report_ns_may_have_buckets(&ns))
+        buckets = report_ns_find_buckets(session.client, ns.name);
+    if (code == 0) code = confirm_drop(cli, &session, &ns, &buckets);
     if (code == 0) code = change(cli, &session, &ns);
     cli_session_close(&session);
-    if (code != 0) return code;
-    if (cli->options.json) return cli_print_json(json_pack("{s:s}", "dropped", ns.name));
-    printf("%s and all that was in it are gone\n", ns.name);
-    return CLI_OK;
+    if (code == 0) code = print_dropped(cli, ns.name, &buckets.found);
+    free(buckets.found.list);
+    return code;
 }
 
 const struct cli_command cli_ns_list = {
@@ -367,7 +386,8 @@ const struct cli_command cli_ns_set = {
     .summary = "changes the rules of a namespace, for what is written from now on",
     .help =
         "What is not given stays as it is: the defaults are those of 'ns create'. Clients that\n"
-        "are open follow within about a second. With --pool the data moves in the background.\n\n"
+        "are open follow within about a second. With --pool the data moves in the background.\n"
+        "A namespace stays ordered while S3 buckets need that.\n\n"
         "  sherd ns set sessions --default-ttl 600\n"
         "  sherd ns set sessions --default-ttl 0\n"
         "  sherd ns set logs --quota 20GiB\n",
@@ -384,7 +404,8 @@ const struct cli_command cli_ns_drop = {
     .name = "ns drop",
     .arguments = "NAME",
     .summary = "removes a namespace and all that is in it",
-    .help = "At once, and for good. 'default' stays. At a terminal it asks first.\n\n"
+    .help = "At once, and for good. 'default' stays. At a terminal it asks first, and names the\n"
+            "S3 buckets that it would destroy.\n\n"
             "  sherd ns drop sessions\n",
     .options = CLI_TAKES(YES),
     .words_min = 1,

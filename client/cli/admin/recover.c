@@ -299,6 +299,16 @@ static int ask_keeper_to_accept(const struct cli *cli, struct cli_session *s,
     return 0;
 }
 
+static bool tell_deleted(void *context, const struct sherd_lost_object *object)
+{
+    char url[REPORT_OBJECT_TEXT], shown[CLI_SHOWN_SIZE], text[CLI_LINE_SIZE], line[CLI_LINE_SIZE];
+
+    snprintf(text, sizeof(text), "gave up the LOST object %s",
+             cli_show(shown, report_object_url(object, url), sizeof(url)));
+    cli_complain(*(const struct cli **)context, text, line);
+    return true;
+}
+
 /* *deleted counts the keys whose values were lost. 0, or an exit code. */
 static int accept_loss(const struct cli *cli, struct cli_session *s, uint64_t *deleted)
 {
@@ -310,7 +320,7 @@ static int accept_loss(const struct cli *cli, struct cli_session *s, uint64_t *d
     /* Which values are lost with the nodes that are marked out is not known yet. The operator is
      * to see their keys before they are deleted. */
     if (rc != 0 || accepted == MARKING_OUT) return rc;
-    rc = report_losses_delete(s->client, deleted, &outcome);
+    rc = report_losses_delete(s->client, tell_deleted, &cli, deleted, &outcome);
     if (rc != 0) return cli_fail_errno(cli, rc);
     cli_show_count(count, *deleted, "LOST value");
     if (outcome == SHERD_OK) {

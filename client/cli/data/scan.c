@@ -7,12 +7,15 @@
 #include "client/cli/bar.h"
 #include "client/cli/commands.h"
 #include "client/cli/session.h"
+#include "client/report/losses.h"
 
 struct scan {
     const struct cli *cli;
     struct cli_bar bar;
     uint64_t count, bytes;
     uint64_t left_out; /* keys whose values are lost */
+    json_t *objects;   /* with --lost and --json: those of S3 */
+    uint64_t in_objects; /* lost values that belong to those */
     int code;          /* not 0: -0 has left out a key */
     bool is_terminal;  /* stdout: keys are shown escaped, and need no bar */
 };
@@ -44,6 +47,14 @@ static void print_with_nul(struct scan *scan, struct sherd_bytes key)
     putchar('\0');
 }
 
+static void print_key(struct scan *scan, struct sherd_bytes key)
+{
+    if (scan->cli->options.null)
+        print_with_nul(scan, key);
+    else
+        cli_print_key_line(key, scan->is_terminal);
+}
+
 static bool each(void *context, const struct sherd_scanned *found)
 {
     struct scan *scan = context;
@@ -54,10 +65,8 @@ static bool each(void *context, const struct sherd_scanned *found)
     }
     if (scan->cli->options.json)
         print_json(scan, found);
-    else if (scan->cli->options.null)
-        print_with_nul(scan, found->key);
     else
-        cli_print_key_line(found->key, scan->is_terminal);
+        print_key(scan, found->key);
     if (ferror(stdout)) return cli_flush(scan->cli);
     scan->count++;
     scan->bytes += found->size;
@@ -99,6 +108,7 @@ static int finish(const struct scan *scan, struct sherd_bytes prefix, enum sherd
     tail = json_pack("{s:I, s:I, s:I, s:s, s:i}", "count", (json_int_t)scan->count, "bytes",
                      (json_int_t)scan->bytes, "left_out", (json_int_t)scan->left_out, "outcome",
                      sherd_outcome_name(outcome), "exit_code", code);
+    if (scan->objects) json_object_set_new(tail, "objects", scan->objects);
     if (outcome != SHERD_OK) json_object_set_new(tail, "error", json_string(line));
     fputs("],", stdout);
     json_dumpf(tail, stdout, JSON_COMPACT | JSON_EMBED); /* without its braces */
@@ -113,18 +123,47 @@ static bool count_lost(void *context, const struct sherd_scanned *found)
     return true;
 }
 
-/* `status` counts these too, but their keys mean something only to a gateway. */
-static void tell_of_reserved_losses(const struct cli *cli, struct sherd_client *client)
+static bool each_object(void *context, const struct sherd_lost_object *object)
+{
+    struct scan *scan = context;
+    char url[REPORT_OBJECT_TEXT];
+
+    scan->in_objects += object->lost_values;
+    if (scan->objects) {
+        json_t *row = json_pack("{s:s}", "bucket", object->bucket);
+
+        cli_json_bytes(row, "key", object->key.size > 0 ? object->key : (struct sherd_bytes){"", 0});
+        json_array_append_new(scan->objects, row);
+    } else {
+        print_key(scan, report_object_url(object, url));
+    }
+    return !ferror(stdout) || cli_flush(scan->cli);
+}
+
+/* `status` also counts the lost records that belong to no object. Returns 0 or a negative errno. */
+static int list_lost_objects(struct scan *scan, struct sherd_client *client,
+                             enum sherd_outcome *outcome)
 {
     const struct sherd_scan_options reserved = {.ns = SHERD_NS_RESERVED};
+    const char *ns = scan->cli->options.ns ? scan->cli->options.ns : "default";
     char count[CLI_COUNT_TEXT], text[CLI_LINE_SIZE], line[CLI_LINE_SIZE];
-    enum sherd_outcome outcome = SHERD_OK;
+    enum sherd_outcome ended = SHERD_OK;
     uint64_t lost = 0;
+    int rc = sherd_scan_keys(client, &reserved, count_lost, &lost, &ended);
 
-    if (sherd_scan_keys(client, &reserved, count_lost, &lost, &outcome) < 0 || lost == 0) return;
-    snprintf(text, sizeof(text), "not listed: %s of S3 buckets or objects",
-             cli_show_count(count, lost, "LOST value"));
-    cli_complain(cli, text, line);
+    if (rc == 0 && ended == SHERD_DENIED)
+        cli_complain(scan->cli, "S3 objects are not listed: that needs an administrator", line);
+    if (rc < 0 || ended == SHERD_DENIED || ended == SHERD_UNSUPPORTED) return rc;
+    if (scan->cli->options.json) scan->objects = json_array();
+    if (ended == SHERD_OK || ended == SHERD_LOST)
+        rc = sherd_object_scan_lost(client, ns, each_object, scan, &ended);
+    if (ended != SHERD_OK) *outcome = ended;
+    if (rc < 0 || ended != SHERD_OK || lost <= scan->in_objects) return rc;
+    snprintf(text, sizeof(text),
+             "not listed: %s of S3 that no listed object names, such as parts of unfinished uploads",
+             cli_show_count(count, lost - scan->in_objects, "LOST value"));
+    cli_complain(scan->cli, text, line);
+    return 0;
 }
 
 /* 0, or an exit code. */
@@ -162,9 +201,9 @@ static int run_scan(struct cli *cli)
     if (cli->options.json) fputs("{\"keys\":[", stdout);
     rc = sherd_scan_keys(session.client, &range, each, &scan, &outcome);
     cli_bar_clear(&scan.bar);
-    if (rc == 0 && outcome == SHERD_OK && cli->options.lost && range.prefix.size == 0 &&
-        cli->options.limit == 0)
-        tell_of_reserved_losses(cli, session.client);
+    if (rc == 0 && (outcome == SHERD_OK || outcome == SHERD_LOST) && cli->options.lost &&
+        range.prefix.size == 0 && range.after.size == 0 && cli->options.limit == 0)
+        rc = list_lost_objects(&scan, session.client, &outcome);
     cli_session_close(&session);
     if (rc != 0) outcome = rc == -ENOMEM ? SHERD_NO_MEMORY : SHERD_BAD_ARGUMENT;
     return finish(&scan, range.prefix, outcome);
@@ -181,7 +220,9 @@ const struct cli_command cli_scan = {
         "newline is printed escaped, so that line is not the key: use -0 or --json.\n"
         "Keys whose values are LOST are left out: it then says how many (--json: .left_out),\n"
         "and the exit code is 7. --lost lists those keys instead of the others. Nobody knows\n"
-        "the keys of a lost partition: then the exit code is 7 with --lost too.\n\n"
+        "the keys of a lost partition: then the exit code is 7 with --lost too.\n"
+        "Without PREFIX, --after and --limit, --lost also lists the namespace's S3 objects that\n"
+        "cannot be read, as s3://BUCKET/KEY (--json: .objects). That needs an administrator.\n\n"
         "  sherd scan --lost\n"
         "  sherd scan photos/ --delimiter /\n"
         "  sherd scan -0 user/ | xargs -0 sherd mget --\n"

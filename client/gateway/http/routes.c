@@ -58,6 +58,8 @@ static const struct route {
      SCOPE_KEY, SHERD_ROLE_WRITER, "refresh"},
     {"GET",    NAMESPACE "/rules",      "",                    &http_get_namespaces,
      SCOPE_KEYS, SHERD_ROLE_READER, "get_rules"},
+    {"GET",    NAMESPACE "/buckets",    "",                    &http_get_buckets,
+     SCOPE_ROLE, SHERD_ROLE_ADMIN, "get_buckets"},
     {"GET",    "/v1/namespaces",        "",                    &http_get_namespaces,
      SCOPE_ROLE, SHERD_ROLE_READER, "get_namespaces"},
     {"GET",    "/cache",                "key transaction_id",  &http_cache_get,

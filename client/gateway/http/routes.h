@@ -26,6 +26,7 @@ extern const struct http_handler http_get_pools, http_create_pool, http_set_pool
 extern const struct http_handler http_get_session;
 /* admin/ns_changes.c */
 extern const struct http_handler http_create_namespace, http_set_namespace, http_drop_namespace;
+extern const struct http_handler http_get_buckets;
 /* admin/settings.c */
 extern const struct http_handler http_get_settings, http_set_setting, http_unset_setting;
 /* admin/members.c */

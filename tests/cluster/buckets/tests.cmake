@@ -1,2 +1,3 @@
 # What becomes of S3 buckets on a full store, in a backup, after a loss and when rules change.
 sherd_add_script(cluster buckets_full SECONDS 25)
+sherd_add_script(cluster buckets_lost SECONDS 20)

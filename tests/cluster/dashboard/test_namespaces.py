@@ -1,8 +1,9 @@
 """The namespaces page: space, and an administrator's changes."""
 import json
 import os
+import subprocess
 
-from browser import Case, local_cluster, sherd
+from browser import CLUSTER, Case, local_cluster, sherd
 from values import put
 
 
@@ -34,6 +35,22 @@ class Namespaces(Case):
             local_cluster("start", 2)
         self.click("photos")
         self.see("4 keys on this page")
+
+    def test_a_drop_names_buckets(self):
+        sherd("ns", "create", "shop")
+        location = ("<CreateBucketConfiguration><LocationConstraint>shop</LocationConstraint>"
+                    "</CreateBucketConfiguration>")
+        create = (f'. {CLUSTER}/s3.env; curl -sf -X PUT --aws-sigv4 aws:amz:us-east-1:s3 '
+                  '-u "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" '
+                  f'-H x-amz-content-sha256:UNSIGNED-PAYLOAD -d "{location}" '
+                  '"$AWS_ENDPOINT_URL/invoices"')
+        subprocess.run(["sh", "-c", create], check=True)
+        self.sign_in(address="namespaces")
+        self.click("Drop shop")
+        self.see("destroys 1 S3 bucket with all objects: invoices", "dialog")
+        self.enter(confirmation="shop")
+        self.click("Drop")
+        self.gone("[data-key=shop]")
 
     def test_create_change_and_drop(self):
         self.sign_in(address="namespaces")

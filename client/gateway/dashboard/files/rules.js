@@ -108,11 +108,20 @@ export function changeNamespace(ns) {
   });
 }
 
-export function dropNamespace(ns, space) {
+// `buckets` is null if they could not be listed.
+function bucketsNotice(buckets) {
+  if (buckets === null) return notice("warn", "It may hold S3 buckets, which cannot be listed now.");
+  return buckets.length > 0 && notice("bad",
+    `This destroys ${plural(buckets.length, "S3 bucket")} with all objects: ${buckets.join(", ")}.`);
+}
+
+export async function dropNamespace(ns, space) {
+  const buckets = await call("GET", `${namespacePath(ns.name)}/buckets`).then((reply) => reply.buckets, () => null);
   return dialog({
     title: `Drop ${ns.name}?`, action: "Drop", danger: true, typed: ns.name,
-    body: notice("bad", "This deletes all its keys, at once and for good.",
+    body: [notice("bad", "This deletes all its keys, at once and for good.",
       space && ` It holds ${plural(space.keys, "key")} with ${bytes(space.stored_bytes)}.`),
+    bucketsNotice(buckets)],
     submit: () => call("DELETE", namespacePath(ns.name)),
   });
 }

@@ -1,4 +1,5 @@
-/* PUT, PATCH and DELETE /v1/namespaces/NAME: what `sherd ns create`, `set` and `drop` do. */
+/* PUT, PATCH and DELETE /v1/namespaces/NAME: what `sherd ns create`, `set` and `drop` do.
+ * GET /v1/namespaces/NAME/buckets: what a drop would destroy of S3. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -37,23 +38,41 @@ static enum sherd_outcome begin(struct question *q, struct sherd_client *client)
     return outcome;
 }
 
+static enum sherd_outcome submit(struct question *q, struct sherd_client *client)
+{
+    enum sherd_outcome outcome = SHERD_OK;
+
+    if (report_ns_submit(client, &q->change, &q->ns, &outcome) < 0) return SHERD_UNCERTAIN;
+    q->call.why = report_ns_refusal(&q->change, &q->ns, outcome);
+    return outcome;
+}
+
+static enum sherd_outcome drop(struct question *q, struct sherd_client *client)
+{
+    struct report_ns_buckets buckets = {};
+
+    if (report_ns_may_have_buckets(&q->ns)) buckets = report_ns_find_buckets(client, q->name);
+
+    enum sherd_outcome outcome = submit(q, client);
+
+    if (outcome == SHERD_OK) q->call.json = report_ns_dropped_json(q->name, &buckets.found);
+    free(buckets.found.list);
+    return outcome;
+}
+
 static enum sherd_outcome change(struct http_call *call, struct sherd_client *client)
 {
     struct question *q = (struct question *)call;
     enum sherd_outcome outcome = begin(q, client);
 
     if (outcome != SHERD_OK) return outcome;
-    if (q->change.action != REPORT_NS_DROP && !report_ns_choose(&q->change, &q->ns)) {
+    if (q->change.action == REPORT_NS_DROP) return drop(q, client);
+    if (!report_ns_choose(&q->change, &q->ns)) {
         call->why = q->change.why;
         return SHERD_BAD_ARGUMENT;
     }
-    if (report_ns_submit(client, &q->change, &q->ns, &outcome) < 0) return SHERD_UNCERTAIN;
-    call->why = report_ns_refusal(&q->change, &q->ns, outcome);
+    outcome = submit(q, client);
     if (outcome != SHERD_OK) return outcome;
-    if (q->change.action == REPORT_NS_DROP) {
-        call->json = json_pack("{ss}", "dropped", q->name);
-        return SHERD_OK;
-    }
     /* Any other error would promise that nothing has changed. */
     outcome = http_namespace_describe(client, q->name, &call->json);
     return outcome == SHERD_OK ? SHERD_OK : SHERD_UNCERTAIN;
@@ -100,6 +119,29 @@ static void run(struct http_request *r)
         http_change_start(r, &q->call);
 }
 
+static enum sherd_outcome list_buckets(struct http_call *call, struct sherd_client *client)
+{
+    struct sherd_buckets buckets;
+    enum sherd_outcome outcome = SHERD_OK;
+
+    if (sherd_bucket_list(client, call->request->ns_name, &buckets, &outcome) < 0)
+        outcome = SHERD_NO_MEMORY;
+    if (outcome == SHERD_OK)
+        call->json = json_pack("{so}", "buckets", report_ns_buckets_json(&buckets));
+    free(buckets.list);
+    return outcome;
+}
+
+static void run_listing(struct http_request *r)
+{
+    struct http_call *call = r->state;
+
+    call->work = list_buckets;
+    http_call_start(r, call);
+}
+
+const struct http_handler http_get_buckets = {.state_size = sizeof(struct http_call),
+                                              .run = run_listing};
 const struct http_handler http_create_namespace = {
     .state_size = sizeof(struct question), .takes_json = true, .run = run};
 const struct http_handler http_set_namespace = {
