@@ -129,6 +129,7 @@ struct sherd_operation {
     bool ask_all;      /* LOOK: hear every holder that answers (explain) */
     bool only_voters;  /* REPAIR: learners get nothing, but what a Finish proposes */
     bool is_unnoticed; /* a server asks: its reads do not keep a value in a cache */
+    bool is_unsized;   /* SET of a chunk: with SHERD_UNSIZED */
     bool is_asked;   /* FINISH: a client waits for it, so a transaction has no more time than with a
                         read */
     bool ack_quorum; /* answer at q ACKs, not when every reachable voter has answered */

@@ -89,6 +89,7 @@ void sherd_reader_start(struct sherd_reader *r, const struct sherd_env *env,
     if (r->at_once || r->ask_all) others = holders(r) & ~shards;
     r->verdict = SHERD_READER_RUNNING;
     r->asked = r->wanted = r->again = r->answered = r->failed = r->stale = r->denied = r->hot = 0;
+    r->paying = r->was_served ? 0 : shards | others;
     r->met_damage = false;
     r->answers = sherd_answers_in(r->seen, SHERD_SEEN_MAX);
     give_up_later(r, env);
@@ -260,6 +261,8 @@ void sherd_reader_answer(struct sherd_reader *r, uint8_t slot, const struct sher
     }
     if (a->kind == SHERD_STATE) {
         r->answered |= bit;
+        r->paying &= ~bit;
+        r->was_served = true;
         if (a->flags & SHERD_ANSWER_DAMAGED) r->met_damage = true;
         r->hot = a->flags & SHERD_ANSWER_HOT ? r->hot | bit : r->hot & ~bit;
         sherd_answers_add(&r->answers, slot, a->entries, a->entry_count);

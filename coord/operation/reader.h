@@ -37,7 +37,9 @@ struct sherd_reader {
     uint32_t denied;   /* refused for lack of rights */
     uint32_t hot;      /* have a copy of their shard in memory (SHERD_ANSWER_HOT) */
     bool met_damage;   /* a shard may come the next time (SHERD_ANSWER_DAMAGED) */
-    /* These two last from round to round: zero them before the first. */
+    uint32_t paying;   /* asked first, and yet to serve it; all others get SHERD_FURTHER */
+    /* These three last from round to round: zero them before the first. */
+    bool was_served;                  /* a node has answered with its state */
     uint8_t stuck_rounds;             /* in a row, that only who was not heard could have settled */
     struct sherd_ballot last_highest; /* of the last round that ended AGAIN */
     struct sherd_answers answers;

@@ -24,7 +24,8 @@ static void fill_prepare(const struct sherd_operation *op, struct sherd_request 
         (uint8_t)((has_expect ? SHERD_WITH_EXPECT : 0) |
                   (w->from_reserve ? SHERD_FROM_RESERVE : 0) | (w->finishes ? SHERD_ONE_SHOT : 0) |
                   (w->conditional && op->unread ? SHERD_UNREAD : 0) |
-                  (w->conditional && !op->exists ? SHERD_READ_ABSENT : 0));
+                  (w->conditional && !op->exists ? SHERD_READ_ABSENT : 0) |
+                  (op->is_unsized ? SHERD_UNSIZED : 0));
 }
 
 static void fill_insert(const struct sherd_operation *op, struct sherd_request *out)
@@ -68,6 +69,7 @@ void sherd_operation_request(const struct sherd_operation *op, const struct sher
     case SHERD_READ:
         if (op->is_unnoticed || sherd_goal_is_upkeep(op->goal)) out->flags |= SHERD_UNNOTICED;
         if (relies_on_unseen_shards(op)) out->flags |= SHERD_CHECK;
+        if ((effect->slots & op->reader.paying) == 0) out->flags |= SHERD_FURTHER;
         break;
     case SHERD_RECALL: out->ballot = op->attempt; break;
     case SHERD_QUEUE:

@@ -117,6 +117,10 @@ enum sherd_request_flags {
     SHERD_FROM_HASH = SHERD_UNNOTICED,
     /* QUEUE: the sender is a plain set, which can share its turn with a few others. */
     SHERD_SHARES_TURN = SHERD_UNNOTICED,
+    /* READ: a hedge or a further round of a read that other requests pay for. */
+    SHERD_FURTHER = SHERD_OUTVOTED,
+    /* PREPARE of a chunk: nobody knows yet whether its value fits, so a cache evicts little. */
+    SHERD_UNSIZED = SHERD_UNNOTICED,
 };
 
 /* Why a NACK or a STALE. Append only. */

@@ -53,6 +53,9 @@ void sherd_meter_follow_map(struct sherd_meter *meter)
         follow_namespace(meter, i);
 }
 
+/* A node that holds only parity of the keys that are read gets nothing but hedges. */
+static constexpr uint64_t free_reads_a_tick = UINT64_C(5) * SHERD_METER_PARTS;
+
 void sherd_meter_tick(struct sherd_meter *meter)
 {
     const struct sherd_partitions *partitions = meter->records->partitions;
@@ -62,10 +65,14 @@ void sherd_meter_tick(struct sherd_meter *meter)
 
     uint64_t until_us = sherd_clock_now_us() + COUNT_US;
 
-    for (uint16_t i = 0; i < partitions->namespaces.count; i++)
-        if (meter->list[i].tenant != 0)
-            sherd_inventory_step(&meter->list[i].inventory, meter->records,
-                                 &partitions->namespaces.list[i], until_us);
+    for (uint16_t i = 0; i < partitions->namespaces.count; i++) {
+        struct sherd_metered_namespace *ns = &meter->list[i];
+
+        if (ns->tenant == 0) continue;
+        ns->free_reads = MAX(ns->free_reads, free_reads_a_tick);
+        sherd_inventory_step(&ns->inventory, meter->records, &partitions->namespaces.list[i],
+                             until_us);
+    }
 }
 
 static uint64_t bytes_of(const struct sherd_records *records, const struct sherd_namespace *ns)

@@ -2,7 +2,8 @@
  *
  * The map says which namespaces have a tenant. For all others a request costs one look into a
  * table. The meter believes no flag of a user's request: only an operator's sender (a server, a
- * gateway or an administrator) can mark a read as upkeep, or a write as the finish of another.
+ * gateway or an administrator) can mark a read as upkeep, or a write as the finish of another. A
+ * user can mark a hedge, but only so many of those are free.
  * docs/metering.md gives the rules and their bounds. */
 #ifndef SHERD_SERVER_METER_METER_H
 #define SHERD_SERVER_METER_METER_H
@@ -21,6 +22,7 @@ struct sherd_metered_namespace {
     struct sherd_tenant_budget *budget; /* NULL: there is none yet */
     struct sherd_net_count writes, deletes;
     uint64_t reads;
+    uint64_t free_reads; /* how many further requests of reads are not counted, in parts too */
     sherd_meter_byte_ms held, held_ttl;
     struct sherd_inventory inventory; /* while it has a tenant */
 };

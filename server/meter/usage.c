@@ -123,6 +123,18 @@ enum sherd_credit_verdict sherd_meter_begin(struct sherd_meter *meter, struct sh
                  m->holders);
 }
 
+/* Any client can call all its requests further ones. Each that is counted therefore frees only one
+ * of those, besides the few that sherd_meter_tick() grants. */
+static void count_quorum_read(struct sherd_metered_namespace *ns, uint64_t parts, bool is_further)
+{
+    if (is_further && ns->free_reads >= parts) {
+        ns->free_reads -= parts;
+        return;
+    }
+    ns->reads += parts;
+    ns->free_reads += parts;
+}
+
 /* A reader asks a read quorum. A PROMISE goes to all holders, and may fetch the value too. */
 static void count_read(const struct sherd_meter *meter, const struct sherd_metering *m)
 {
@@ -132,7 +144,8 @@ static void count_read(const struct sherd_meter *meter, const struct sherd_meter
 
     if (is_bookkeeping(m)) return;
     if (r->kind == SHERD_READ && !(m->is_operator && (r->flags & SHERD_UNNOTICED)))
-        m->ns->reads += SHERD_METER_PARTS / (unsigned)sherd_quorum_of(holders, k).r;
+        count_quorum_read(m->ns, SHERD_METER_PARTS / (unsigned)sherd_quorum_of(holders, k).r,
+                          r->flags & SHERD_FURTHER);
     else if (r->kind == SHERD_PROMISE && !m->is_operator && (r->flags & SHERD_WITH_SHARD))
         m->ns->reads += SHERD_METER_PARTS / (unsigned)holders;
 }

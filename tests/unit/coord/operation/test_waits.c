@@ -186,6 +186,33 @@ static void who_was_overtaken_fetches_no_shards_without_a_quorum_either(void **s
     assert_int_equal(out.list[0].with_shard, 0);
 }
 
+static bool is_further_read(void)
+{
+    struct sherd_request r;
+
+    assert_int_equal(out.list[0].message, SHERD_READ);
+    sherd_operation_request(&op, &out.list[0], &r);
+    return (r.flags & SHERD_FURTHER) != 0;
+}
+
+static void only_the_first_quorum_that_serves_a_read_is_paid(void **state)
+{
+    (void)state;
+    begin(SHERD_GOAL_GET, 1, false);
+    assert_false(is_further_read());
+    meet_seal();
+    assert_false(is_further_read());
+    env.now_us = op.due_us; /* a hedge */
+    sherd_operation_step(&op, &env, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &out);
+    assert_true(is_further_read());
+
+    begin(SHERD_GOAL_GET, 4, false);
+    overtake();
+    env.now_us = op.due_us; /* a second round */
+    sherd_operation_step(&op, &env, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &out);
+    assert_true(is_further_read());
+}
+
 static void a_sweep_that_was_overtaken_finishes(void **state)
 {
     (void)state;
@@ -278,6 +305,7 @@ int main(void)
         cmocka_unit_test(a_write_without_a_quorum_looks_less_and_less_often),
         cmocka_unit_test(who_was_overtaken_asks_all_at_once_but_not_for_ever),
         cmocka_unit_test(who_was_overtaken_fetches_no_shards_without_a_quorum_either),
+        cmocka_unit_test(only_the_first_quorum_that_serves_a_read_is_paid),
         cmocka_unit_test(a_sweep_that_was_overtaken_finishes),
         cmocka_unit_test(a_set_that_was_overtaken_tries_again_at_once_but_not_for_ever),
         cmocka_unit_test(a_large_set_that_was_overtaken_waits),

@@ -286,6 +286,29 @@ static void every_way_of_a_user_to_a_value_is_a_read(void **state)
     assert_int_equal(reading->reads, A_READ + (2 * A_WRITE));
 }
 
+static void hedges_are_free_but_not_for_a_client_that_sends_nothing_else(void **state)
+{
+    const struct sherd_request hedge = as(SHERD_READ, SHERD_FURTHER, value("k", 0));
+    const uint64_t many = 1000;
+
+    (void)state;
+    grant(10);
+    sherd_meter_tick(&s->meter);
+    ask(hedge);
+    read_meter();
+    assert_int_equal(reading->reads, 0);
+    for (uint64_t i = 0; i < many; i++) {
+        ask(as(SHERD_READ, 0, value("k", 0)));
+        ask(hedge);
+    }
+    read_meter();
+    assert_int_equal(reading->reads, many * A_READ);
+    for (uint64_t i = 0; i < many; i++)
+        ask(hedge);
+    read_meter();
+    assert_in_range(reading->reads, many * A_READ * 14 / 10, many * A_READ * 15 / 10);
+}
+
 static void byte_time_ends_at_the_expiry_or_the_delete(void **state)
 {
     (void)state;
@@ -423,6 +446,7 @@ int main(void)
         TEST(a_late_budget_does_not_give_the_credit_again),
         TEST(an_aborted_write_is_taken_back),
         TEST(a_user_finishes_for_free_only_what_is_held),
+        TEST(hedges_are_free_but_not_for_a_client_that_sends_nothing_else),
         TEST(every_way_of_a_user_to_a_value_is_a_read),
         TEST(byte_time_ends_at_the_expiry_or_the_delete),
         TEST(the_chunks_of_a_large_value_count_towards_the_future),
