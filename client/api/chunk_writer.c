@@ -92,7 +92,7 @@ void sherd_chunk_writer_stop(struct sherd_chunk_writer *w)
 
 /* A node refuses a chunk at once if its index shows that the value can never fit. So one byte goes
  * to the key of the last chunk. It expires, in case the value turns out to be shorter. */
-bool sherd_chunk_writer_probe(struct sherd_chunk_writer *w, uint64_t size)
+bool sherd_chunk_writer_probe(struct sherd_chunk_writer *w, uint64_t size, bool may_shrink)
 {
     static const struct sherd_bytes byte = {"", 1};
 
@@ -100,8 +100,12 @@ bool sherd_chunk_writer_probe(struct sherd_chunk_writer *w, uint64_t size)
         submit(w, &w->single, sherd_chunk_count(size) - 1,
                (struct sherd_op){.kind = SHERD_OP_SET, .value = byte, .ttl_ms = 1});
     w->is_probing = w->single.op.internal != NULL;
-    if (!w->is_probing && w->single.op.outcome == SHERD_FULL) w->outcome = SHERD_FULL;
-    return !w->is_probing;
+    if (w->is_probing) return false;
+    if (w->single.op.outcome != SHERD_FULL)
+        w->fitting = sherd_chunk_count(size);
+    else if (!may_shrink)
+        w->outcome = SHERD_FULL;
+    return true;
 }
 
 /* In a cache the write itself has waited for evictions. */
@@ -188,9 +192,11 @@ bool sherd_chunk_writer_fill(struct sherd_chunk_writer *w, struct sherd_bytes *m
 void sherd_chunk_writer_send(struct sherd_chunk_writer *w)
 {
     struct sherd_chunk_buffer *b = &w->buffers[w->sent % SHERD_CHUNKS_AHEAD];
+    enum sherd_op_kind kind =
+        w->is_cached && w->sent >= w->fitting ? SHERD_OP_SET_UNSIZED : SHERD_OP_SET;
 
     submit(w, &b->write, w->sent,
-           (struct sherd_op){.kind = SHERD_OP_SET, .value = sherd_chunk_writer_unsent(w)});
+           (struct sherd_op){.kind = kind, .value = sherd_chunk_writer_unsent(w)});
     b->size = 0;
     b->retries = 0;
     b->room = (struct sherd_room_wait){0};

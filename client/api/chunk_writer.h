@@ -34,6 +34,7 @@ struct sherd_chunk_writer {
 
     enum sherd_outcome outcome; /* other than OK: the upload has failed. The owner may set it */
     uint32_t sent;              /* chunks */
+    uint32_t fitting;           /* chunks for which the probe has found space */
     uint8_t shards_missing;     /* of the chunk that lacked most */
     struct sherd_chunk_buffer buffers[SHERD_CHUNKS_AHEAD];
 
@@ -57,8 +58,9 @@ void sherd_chunk_writer_fini(struct sherd_chunk_writer *w);
 /* Lets go of all writes and checks that are under way. A deletion goes on. */
 void sherd_chunk_writer_stop(struct sherd_chunk_writer *w);
 
-/* Asks the nodes whether a value of this size could ever fit, and sets `outcome` to FULL if not. */
-bool sherd_chunk_writer_probe(struct sherd_chunk_writer *w, uint64_t size);
+/* Asks the nodes whether a value of this size could ever fit. If not, it sets `outcome` to FULL,
+ * unless the value `may_shrink`. A cache evicts only a little for chunks beyond what fits. */
+bool sherd_chunk_writer_probe(struct sherd_chunk_writer *w, uint64_t size, bool may_shrink);
 
 /* A write that has ended FULL is tried again for a few seconds, because the chunks of a replaced
  * value may be about to go. This waits for the pause to end, and then sets *is_again. */

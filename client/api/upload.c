@@ -140,7 +140,9 @@ static bool probe(struct sherd_upload *u)
     uint64_t size = MAX(u->size, u->expected_size);
 
     if (u->chunks.sent > 0 || !u->chunks.is_cached) return true;
-    return sherd_chunk_writer_probe(&u->chunks, size);
+
+    const struct sherd_namespace *ns = sherd_chunks_namespace(u->client, u->chunks.ns);
+    return sherd_chunk_writer_probe(&u->chunks, size, ns && ns->compress);
 }
 
 static bool send_chunk(struct sherd_upload *u)

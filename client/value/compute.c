@@ -37,6 +37,7 @@ struct sherd_plan sherd_plan_of(enum sherd_op_kind kind)
         [SHERD_OP_TXN_END]    = {.goal = SHERD_GOAL_FINISH},
         [SHERD_OP_SETTLE]     = {.goal = SHERD_GOAL_FINISH},
         [SHERD_OP_REFRESH]    = {.goal = SHERD_GOAL_FINISH, .is_write = true},
+        [SHERD_OP_SET_UNSIZED] = {.goal = SHERD_GOAL_SET, .is_write = true},
         [SHERD_OP_MARK]       = {.goal = SHERD_GOAL_UPDATE, .is_write = true},
         [SHERD_OP_FILL]       = {.goal = SHERD_GOAL_UPDATE, .is_write = true},
         [SHERD_OP_JOIN_FILL]  = {.goal = SHERD_GOAL_UPDATE, .is_write = true, .is_join = true},

@@ -48,6 +48,9 @@
 /* Has the agent fetch the key from the origin again. It takes its turn among the key's writes. */
 #define SHERD_OP_REFRESH SHERD_OP_INTERNAL(16)
 
+/* The SET of a chunk whose value may turn out not to fit its cache (SHERD_UNSIZED). */
+#define SHERD_OP_SET_UNSIZED SHERD_OP_INTERNAL(17)
+
 static inline bool sherd_op_kind_is_public(enum sherd_op_kind kind)
 {
     return (unsigned)kind < SHERD_OP_INTERNAL(0);

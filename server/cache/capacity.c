@@ -14,7 +14,8 @@ enum {
     WITHHELD_SHARDS = 8,
     WITHHELD_PARTS = 4,
     RESERVED_PARTS = 8,
-    AWAITED_MS = 500,               /* a writer that still waits has asked again by then */
+    UNSIZED_PARTS = 8, /* a cache evicts one in so many parts for a value that may not fit */
+    AWAITED_MS = 500,  /* a writer that still waits has asked again by then */
     LAST_DELETES_BYTES = 256 << 10, /* of a disk, for the deletes of keys that are there */
 };
 
@@ -155,6 +156,24 @@ static uint64_t most_by_store(struct sherd_capacity *capacity, const struct sher
     return limit - MIN(kept, limit);
 }
 
+/* A value of unknown size may fail at any chunk, and all that was evicted for it is then gone for
+ * nothing. So beyond a small part of the cache, it gets only space that is free. */
+static bool may_grow(struct sherd_capacity *capacity, const struct sherd_namespace *ns,
+                     const struct sherd_request *r, uint64_t share)
+{
+    const struct sherd_store *store = sherd_stores_of(capacity->caches->stores, r->partition);
+    const struct sherd_store_capacity *of = sherd_capacity_of_store(capacity, store);
+    uint64_t held = sherd_capacity_of_namespace(capacity, ns)->holding.bytes;
+    uint64_t by_quota = most_by_quota(capacity, ns);
+
+    if (share > by_quota / UNSIZED_PARTS && held + r->shard.size > by_quota) {
+        capacity->has_met_quota = true;
+        return false;
+    }
+    return share <= most_by_store(capacity, store, true) / UNSIZED_PARTS ||
+           of->stats.bytes + r->shard.size <= of->high_water;
+}
+
 /* Whether the request brings no chunk, or one of a value that can fit. A chunk's key says how many
  * come before it, so an upload can ask about its last chunk before it sends the others. */
 static bool may_be_completed(struct sherd_capacity *capacity, const struct sherd_namespace *ns,
@@ -162,12 +181,17 @@ static bool may_be_completed(struct sherd_capacity *capacity, const struct sherd
 {
     struct sherd_chunk chunk;
 
-    /* Nobody knows how small compressed chunks will be. */
-    if (ns->compress || !sherd_chunk_parse(sherd_key_within(r->key), &chunk)) return true;
+    if (!sherd_chunk_parse(sherd_key_within(r->key), &chunk)) return true;
+    /* Nobody knows how small compressed chunks will be. A cache needs a guess, and takes this one
+     * for typical. Its writer has learnt from the probe whether they would fit as they are. */
+    if (ns->compress && ns->kind != SHERD_CACHE) return true;
+
+    bool is_unsized = ns->kind == SHERD_CACHE && (r->flags & SHERD_UNSIZED);
+    uint64_t each = is_unsized && ns->compress ? r->shard.size * ns->k : SHERD_VALUE_BYTES_MAX;
 
     const struct sherd_store *store = sherd_stores_of(capacity->caches->stores, r->partition);
     const struct sherd_store_capacity *of = sherd_capacity_of_store(capacity, store);
-    uint64_t before = (uint64_t)chunk.index * SHERD_VALUE_BYTES_MAX;
+    uint64_t before = chunk.index * each;
     uint64_t share =
         sherd_caches_share_of(capacity->caches->partitions, ns, before) + r->shard.size;
 
@@ -175,6 +199,7 @@ static bool may_be_completed(struct sherd_capacity *capacity, const struct sherd
     if (share > most_by_quota(capacity, ns)) return false;
     /* What a store holds may include the chunks that this very upload has sent so far. */
     if (ns->kind != SHERD_CACHE) return share <= of->stats.bytes_soft_max;
+    if (is_unsized && !may_grow(capacity, ns, r, share)) return false;
     if (store->ops->limit) {
         uint64_t shard = SHERD_VALUE_BYTES_MAX / ns->k;
         uint64_t withheld = MIN(WITHHELD_SHARDS * shard, of->most_bytes / WITHHELD_PARTS);

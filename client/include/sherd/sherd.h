@@ -298,7 +298,8 @@ SHERD_API int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, ui
                               uint32_t within_ms, struct sherd_upload **out);
 
 /* Says how large the value will be, before its first bytes are written. A value that could never
- * fit is then refused before a cache evicts anything for it. The size need not be exact. */
+ * fit is then refused before a cache evicts anything for it. Without this, a value that takes over
+ * an eighth of a cache must find free space. The size need not be exact. */
 SHERD_API void sherd_put_expect(struct sherd_upload *u, uint64_t size);
 
 /* Adds bytes, which are copied; waits while enough is on the way. An outcome other than OK, or a
