@@ -2,6 +2,7 @@
 
 #include <bsd/string.h>
 #include <errno.h>
+#include <sherd/async.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -220,6 +221,11 @@ int sherd_submit(struct sherd_client *c, struct sherd_op *op)
     if (!sherd_op_kind_is_public(op->kind) || !sherd_client_is_key_in(op->ns, op->key))
         return -EINVAL;
     return sherd_engine_submit_counted(c->engine, op);
+}
+
+void sherd_withdraw(struct sherd_client *c, struct sherd_op *op)
+{
+    sherd_engine_withdraw(c->engine, op);
 }
 
 int sherd_poll(struct sherd_client *c, int timeout_ms)

@@ -610,6 +610,14 @@ void sherd_engine_forget(struct sherd_engine *e, struct sherd_op *op)
     sherd_admission_forget(&e->admission, op);
 }
 
+void sherd_engine_withdraw(struct sherd_engine *e, struct sherd_op *op)
+{
+    if (!op->internal) return;
+    sherd_raft_queue_withdraw(&e->raft, op);
+    sherd_raft_queue_withdraw(&e->origin, op);
+    sherd_admission_withdraw(&e->admission, op);
+}
+
 int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, enum sherd_asking how,
                   sherd_resolve_handler *told, void *context, uint64_t tag)
 {

@@ -57,6 +57,8 @@ int sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op);
 /* Lets go of an operation under way; `done` is not called, and its value is not looked at again.
  * What it may do to the key, it may still do. */
 void sherd_engine_forget(struct sherd_engine *e, struct sherd_op *op);
+/* See sherd_withdraw(). */
+void sherd_engine_withdraw(struct sherd_engine *e, struct sherd_op *op);
 int sherd_engine_poll(struct sherd_engine *e, int timeout_ms);
 int sherd_engine_fd(const struct sherd_engine *e);
 int sherd_engine_next_timeout_ms(const struct sherd_engine *e);

@@ -21,6 +21,7 @@ struct sherd_txn {
     uint32_t ns;           /* of the keys that are named now */
     bool commit_called;    /* nothing can be added any more */
     bool is_committing;    /* the outcome is not known yet */
+    bool is_withdrawn;     /* it begins no further try */
     bool is_contradictory; /* it expects two different states of one key */
     sherd_done_fn *done;   /* NULL if it was ended while it was committing */
     void *context;
@@ -303,6 +304,10 @@ static void on_prechecked(void *context, struct sherd_txn_verdict verdict)
         finish(t, verdict);
         return;
     }
+    if (t->is_withdrawn) {
+        finish_without_blame(t, SHERD_TIMEOUT);
+        return;
+    }
     t->committer = sherd_committer_new(t->client, &t->keys, t->deadline);
     if (t->committer)
         sherd_committer_start(t->committer, finish, t);
@@ -374,7 +379,7 @@ static void start_commit(void *context)
 
     sherd_txn_deadline_follow_map(&t->deadline, t->client);
 
-    enum sherd_outcome refusal = refuse(t);
+    enum sherd_outcome refusal = t->is_withdrawn ? SHERD_TIMEOUT : refuse(t);
     if (refusal != SHERD_OK || t->keys.count == 0)
         finish_without_blame(t, refusal);
     else if (is_alone(t) && !is_in_raft(t->client, t->keys.items[0]->ns))
@@ -398,6 +403,20 @@ int sherd_txn_submit(struct sherd_txn *t, sherd_done_fn *done, void *context)
     else
         sherd_engine_await_map(e, &t->map_wait, operation_ms(t), start_commit, t);
     return 0;
+}
+
+void sherd_txn_withdraw(struct sherd_txn *t)
+{
+    t->is_withdrawn = true;
+    if (t->committer)
+        sherd_committer_withdraw(t->committer);
+    else if (t->is_committing && is_alone(t))
+        sherd_engine_withdraw(sherd_client_engine(t->client), &t->keys.items[0]->op);
+}
+
+uint32_t sherd_txn_timeout_ms(const struct sherd_client *c)
+{
+    return (uint32_t)(sherd_txn_deadline_in(0, c).within_us / 1000);
 }
 
 /* ---- the forms that wait ---- */

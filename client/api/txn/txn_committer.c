@@ -35,6 +35,7 @@ struct sherd_committer {
     bool is_active; /* something is under way */
     bool is_judged; /* the outcome of the present try is known, and so is `tries_again` */
     bool tries_again;
+    bool is_withdrawn;
     sherd_txn_verdict_fn *done;
     void *done_context;
     void (*idle)(void *context);
@@ -302,11 +303,18 @@ static void become_idle(struct sherd_committer *c)
     if (c->idle) c->idle(c->idle_context);
 }
 
+static bool may_try_again(const struct sherd_committer *c)
+{
+    return !c->is_withdrawn && !sherd_txn_deadline_has_passed(&c->deadline);
+}
+
+void sherd_committer_withdraw(struct sherd_committer *c) { c->is_withdrawn = true; }
+
 static void on_pause_over(void *context)
 {
     struct sherd_committer *c = context;
 
-    if (!sherd_txn_deadline_has_passed(&c->deadline)) {
+    if (may_try_again(c)) {
         try_once(c);
         return;
     }
@@ -357,7 +365,7 @@ static void settle(struct sherd_committer *c)
     if (m->phase < SHERD_TRANSACTION_APPLYING) return;
     if (!c->is_judged) {
         c->is_judged = true;
-        c->tries_again = m->failed && m->again && !sherd_txn_deadline_has_passed(&c->deadline);
+        c->tries_again = m->failed && m->again && may_try_again(c);
         if (!c->tries_again) report(c);
     }
     if (m->phase != SHERD_TRANSACTION_DONE) return;

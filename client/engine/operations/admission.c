@@ -48,6 +48,19 @@ void sherd_admission_forget(struct sherd_admission *a, struct sherd_op *op)
     op->internal = NULL;
 }
 
+void sherd_admission_withdraw(struct sherd_admission *a, struct sherd_op *op)
+{
+    for (uint32_t i = 0; i < sherd_pool_size(a->pool); i++) {
+        struct sherd_run *run = sherd_pool_at(a->pool, i);
+
+        if (run->user != op) continue;
+        run->op.before_clock = 1; /* every ballot is from here on */
+        return;
+    }
+    for (struct sherd_op *at = a->waiting->first; at; at = sherd_waiting_after(a->waiting, at))
+        if (at == op) sherd_waiting_withdraw(op);
+}
+
 /* SET and DELETE look at nothing. A lack of memory is reported when the value is to be encoded. */
 static void set_value(const struct sherd_admission *a, struct sherd_run *run)
 {
@@ -179,6 +192,7 @@ static enum sherd_outcome refuse(const struct sherd_admission *a, const struct s
     bool is_own = sherd_ns_key_is_own(op->ns, op->key);
     uint64_t size = sherd_plan_of(op->kind).is_join ? (uint64_t)op->number : op->value.size;
 
+    if (sherd_waiting_is_withdrawn(op)) return SHERD_TIMEOUT;
     if (!ns && (sherd_ns_number(op->ns) != 0 || a->current->ns_name[0] != '\0'))
         return SHERD_NO_NAMESPACE;
     if (ns && !is_own && sherd_rules_forbid(ns, size)) return SHERD_TOO_BIG;
@@ -201,7 +215,7 @@ static bool start_next(struct sherd_admission *a, struct sherd_op *user, uint64_
 {
     const struct sherd_namespace *ns = namespace_of(a, user);
 
-    if (ns && is_diverted(a, user, ns)) {
+    if (ns && !sherd_waiting_is_withdrawn(user) && is_diverted(a, user, ns)) {
         dequeue(a, user, before_next(a));
         a->divert(a->divert_context, user, ns);
         return true;

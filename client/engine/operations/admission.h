@@ -47,4 +47,7 @@ void sherd_admission_expire(struct sherd_admission *a);
 /* Takes back an operation, whether it waits or runs. Its `done` is not called. */
 void sherd_admission_forget(struct sherd_admission *a, struct sherd_op *op);
 
+/* Lets a write begin no further attempt, whether it waits or runs. It then ends with TIMEOUT. */
+void sherd_admission_withdraw(struct sherd_admission *a, struct sherd_op *op);
+
 #endif

@@ -49,6 +49,10 @@ struct sherd_op *sherd_waiting_after(const struct sherd_waiting *w, const struct
 /* The deadline is kept in `size`, so it is valid until the operation's results are written. */
 static inline uint64_t sherd_waiting_deadline_us(const struct sherd_op *op) { return op->size; }
 
+/* Marks a queued operation as one that must not be started, by a deadline that no other has. */
+static inline void sherd_waiting_withdraw(struct sherd_op *op) { op->size = 0; }
+static inline bool sherd_waiting_is_withdrawn(const struct sherd_op *op) { return op->size == 0; }
+
 /* When an operation that is to be counted was submitted; 0 for any other. It is kept in `uploader`,
  * and so is valid as long as the deadline is. */
 static inline uint64_t sherd_waiting_counted_from_us(const struct sherd_op *op)

@@ -214,8 +214,7 @@ void sherd_raft_queue_add(struct sherd_raft_queue *q, struct sherd_op *op,
     start_ready(q);
 }
 
-/* What this makes ready is started by the alarm, because nobody is called back outside a poll. */
-void sherd_raft_queue_forget(struct sherd_raft_queue *q, const struct sherd_op *op)
+static struct sherd_raft_entry *find(struct sherd_raft_queue *q, const struct sherd_op *op)
 {
     struct sherd_raft_entries *lists[] = {&q->running, &q->ready, &q->blocked, &q->late};
     struct sherd_raft_entry *e;
@@ -223,10 +222,25 @@ void sherd_raft_queue_forget(struct sherd_raft_queue *q, const struct sherd_op *
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
         TAILQ_FOREACH(e, lists[i], link)
         {
-            if (e->op != op) continue;
-            discard(e);
-            watch_deadlines(q);
-            return;
+            if (e->op == op) return e;
         }
     }
+    return nullptr;
+}
+
+/* What this makes ready is started by the alarm, because nobody is called back outside a poll. */
+void sherd_raft_queue_forget(struct sherd_raft_queue *q, const struct sherd_op *op)
+{
+    struct sherd_raft_entry *e = find(q, op);
+
+    if (!e) return;
+    discard(e);
+    watch_deadlines(q);
+}
+
+void sherd_raft_queue_withdraw(struct sherd_raft_queue *q, const struct sherd_op *op)
+{
+    struct sherd_raft_entry *e = find(q, op);
+
+    if (e && e->list != &q->running) e->task.deadline_us = q->relay->peers->now_us;
 }

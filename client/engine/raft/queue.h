@@ -41,4 +41,7 @@ void sherd_raft_queue_add(struct sherd_raft_queue *q, struct sherd_op *op,
 /* Takes an operation back if it is here. Its `done` is not called. */
 void sherd_raft_queue_forget(struct sherd_raft_queue *q, const struct sherd_op *op);
 
+/* Makes an operation end with TIMEOUT if it is here and has not been started. */
+void sherd_raft_queue_withdraw(struct sherd_raft_queue *q, const struct sherd_op *op);
+
 #endif

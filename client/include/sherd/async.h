@@ -16,6 +16,14 @@ extern "C" {
 
 typedef void sherd_done_fn(void *context, enum sherd_outcome outcome);
 
+/* ---- Writes that nobody waits for ---- */
+
+/* Lets a submitted write begin no further attempt, so that it cannot replace a write that begins
+ * after this call. The attempt that is under way may still succeed. `done` is called as usual, with
+ * TIMEOUT if the write needed another attempt. A write that was already sent to a Raft namespace or
+ * to an origin goes on. An operation that has ended is ignored. */
+SHERD_API void sherd_withdraw(struct sherd_client *c, struct sherd_op *op);
+
 /* ---- Namespaces ---- */
 
 struct sherd_ns_rules {
@@ -54,6 +62,13 @@ SHERD_API int sherd_txn_write(struct sherd_txn *t, const struct sherd_op *write)
 
 /* As sherd_txn_commit(). The transaction must not be ended before `done`. */
 SHERD_API int sherd_txn_submit(struct sherd_txn *t, sherd_done_fn *done, void *context);
+
+/* As sherd_withdraw(), for a transaction that was submitted. If it needed another attempt, it ends
+ * with TIMEOUT or with the outcome of its last one. */
+SHERD_API void sherd_txn_withdraw(struct sherd_txn *t);
+
+/* The setting transaction_timeout, by the newest map that the client has, or else its default. */
+SHERD_API uint32_t sherd_txn_timeout_ms(const struct sherd_client *c);
 
 /* For validating more keys than a transaction holds. A deletion loses its version when its
  * tombstone is garbage-collected, so two reads that find no version do not rule out a value between
