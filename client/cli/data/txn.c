@@ -1,6 +1,7 @@
 /* txn.c - many keys at once, or none: a script on standard input, or one command after the other.
  */
 #include <errno.h>
+#include <sherd/config.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -18,6 +19,7 @@ struct script {
     struct sherd_client *client;
     struct sherd_txn *txn;
     FILE *file;    /* between commands; NULL: a script */
+    struct cli_txn_idleness idleness; /* of that file */
     unsigned line; /* of the script */
     bool is_begun; /* something came since the last commit or rollback */
     uint32_t within_ms;
@@ -371,12 +373,30 @@ static int repeat(void *context, const struct cli_txn_step *step)
     return rc < 0 ? fail_key(s, step->key, rc) : 0;
 }
 
+/* 0, or an exit code if the transaction was left alone for too long. */
+static int check_idleness(const struct script *s)
+{
+    enum sherd_outcome outcome = SHERD_OK;
+    uint64_t limit_ms = s->idleness.limit_ms;
+    int rc = limit_ms != 0 ? 0
+                           : sherd_config_get(s->client, SHERD_CONFIG_CLUSTER,
+                                              "transaction_timeout", &limit_ms, &outcome);
+
+    if (rc < 0) return cli_fail_errno(s->cli, rc);
+    if (outcome != SHERD_OK) return cli_fail_outcome(s->cli, (struct sherd_bytes){0}, outcome);
+    if (s->idleness.spent_ms < limit_ms) return 0;
+    return cli_report(s->cli, SHERD_CONFLICT, NULL,
+                      "nothing changed: the transaction was idle for longer than the --timeout of "
+                      "'begin', or else transaction_timeout; begin again");
+}
+
 static int run_step(struct script *s)
 {
     const struct cli *cli = s->cli;
     struct sherd_bytes key = {"", 0}, value = {NULL, 0};
-    int code = cli_txn_file_each(cli, s->file, repeat, s);
+    int code = check_idleness(s);
 
+    if (code == 0) code = cli_txn_file_each(cli, s->file, repeat, s);
     if (cli->count > 2) key = (struct sherd_bytes){cli->words[2], strlen(cli->words[2])};
     if (cli->count > 3) value = (struct sherd_bytes){cli->words[3], strlen(cli->words[3])};
     if (code == 0) code = run_verb(s, cli->words[1], key, value);
@@ -434,7 +454,7 @@ static int run_txn(struct cli *cli)
         return cli_fail(cli, CLI_USAGE,
                         "get, set, del, use, commit or rollback is missing after '%.60s'",
                         cli->words[0]);
-    code = cli_txn_file_open(cli, cli->words[0], &s.file);
+    code = cli_txn_file_open(cli, cli->words[0], &s.file, &s.idleness);
     if (code != 0) return code;
     if (has_verb(cli, "commit") || has_verb(cli, "rollback"))
         code = end_steps(&s, has_verb(cli, "commit"));
@@ -464,7 +484,7 @@ const struct cli_command cli_txn = {
         "Each command needs the -n of 'begin'.\n"
         "'use' names the namespace of the keys that follow.\n"
         "A script has --timeout, or else transaction_timeout (30s); after 'begin' each command "
-        "has.\n"
+        "has,\nand the transaction ends if it is idle for that long (the --timeout of 'begin').\n"
         "A VALUE is taken as it is, also '-'; put '--' before what may look like an option.\n"
         "'get' prints the value and a newline; only the newline if there is none. Without words:\n"
         "one command a line on standard input; KEY has no blank, VALUE is the rest of the line,\n"

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 /* At the beginning of the file. It is read again by the same program, on the same machine. */
@@ -16,6 +17,7 @@ struct head {
     char ns[SHERD_NS_NAME_SIZE];
     char conf[CLI_PATH_SIZE];
     int32_t unfinished; /* commands that have opened the file and not added their step */
+    uint32_t idle_limit_ms;
 };
 
 /* What stands before the key and the value of a step. */
@@ -25,7 +27,7 @@ struct step_head {
     uint32_t verb, key_size, value_size;
 };
 
-[[gnu::nonstring]] static const char magic[8] = "sherdtx2";
+[[gnu::nonstring]] static const char magic[8] = "sherdtx3";
 
 /* Zeroed first, for memcmp. */
 static int fill_head(const struct cli *cli, struct head *head)
@@ -38,6 +40,7 @@ static int fill_head(const struct cli *cli, struct head *head)
     memset(head, 0, sizeof(*head));
     memcpy(head->magic, magic, sizeof(magic));
     strlcpy(head->ns, cli->options.ns ? cli->options.ns : "default", sizeof(head->ns));
+    head->idle_limit_ms = (uint32_t)cli->options.timeout_ms;
     strlcpy(head->conf, realpath(place.conf, real) ? real : place.conf, sizeof(head->conf));
     return 0;
 }
@@ -65,12 +68,14 @@ static bool read_head(FILE *file, struct head *out)
 }
 
 /* Whether it is a transaction of this cluster and this namespace; if not, that is reported. */
-static bool is_ours(const struct cli *cli, FILE *file, const char *path)
+static bool is_ours(const struct cli *cli, FILE *file, const char *path, uint32_t *idle_limit_ms)
 {
     struct head head, ours;
+    bool is_one = read_head(file, &head);
 
     if (fill_head(cli, &ours) != 0) return false;
-    if (!read_head(file, &head))
+    if (is_one) *idle_limit_ms = head.idle_limit_ms;
+    if (!is_one)
         cli_fail(cli, CLI_USAGE, "'%.200s' is no transaction: 'sherd txn begin' begins one", path);
     else if (memcmp(&head, &ours, offsetof(struct head, unfinished)) != 0)
         cli_fail(cli, CLI_USAGE, "this transaction was begun in namespace '%.31s' of %.200s",
@@ -112,22 +117,38 @@ static int fail_over(const struct cli *cli, const char *path)
                     "no transaction '%.200s', or it is over: see 'sherd txn --help'", path);
 }
 
-static int enter(const struct cli *cli, FILE *file, const char *path)
+/* Each command writes to the file as it begins and as it ends. */
+static uint64_t idle_ms(FILE *file)
 {
-    if (!is_ours(cli, file, path)) return CLI_USAGE;
+    struct stat status;
+    struct timespec now;
+
+    if (fstat(fileno(file), &status) != 0 || clock_gettime(CLOCK_REALTIME, &now) != 0) return 0;
+
+    int64_t ms = (now.tv_sec - status.st_mtim.tv_sec) * INT64_C(1000) +
+                 (now.tv_nsec - status.st_mtim.tv_nsec) / 1000000;
+    return ms > 0 ? (uint64_t)ms : 0;
+}
+
+static int enter(const struct cli *cli, FILE *file, const char *path,
+                 struct cli_txn_idleness *idleness)
+{
+    if (!is_ours(cli, file, path, &idleness->limit_ms)) return CLI_USAGE;
+    idleness->spent_ms = idle_ms(file);
     if (count_unfinished(file, 1) < 0) return fail_write(cli);
     /* Whoever had it locked may have ended it. */
     if (flock(fileno(file), LOCK_EX) != 0 || access(path, F_OK) != 0) return fail_over(cli, path);
     return fflush(file) == 0 ? 0 : fail_write(cli); /* drops what was read ahead without the lock */
 }
 
-int cli_txn_file_open(const struct cli *cli, const char *path, FILE **out)
+int cli_txn_file_open(const struct cli *cli, const char *path, FILE **out,
+                      struct cli_txn_idleness *idleness)
 {
     FILE *file = fopen(path, "r+e");
     int code;
 
     if (file == NULL) return fail_over(cli, path);
-    code = enter(cli, file, path);
+    code = enter(cli, file, path, idleness);
     if (code == 0)
         *out = file;
     else

@@ -21,9 +21,16 @@ struct cli_txn_step {
  * then on. 0, or an exit code. */
 int cli_txn_file_make(const struct cli *cli, char path[CLI_PATH_SIZE]);
 
+/* How long it had been left alone when this command opened it, and how long it may be. */
+struct cli_txn_idleness {
+    uint64_t spent_ms;
+    uint32_t limit_ms; /* the --timeout of its `begin`; 0: transaction_timeout */
+};
+
 /* Opens one, counts this command as unfinished, and keeps other commands out until it is
  * closed. 0, or an exit code if it is none, or of another cluster or namespace. */
-int cli_txn_file_open(const struct cli *cli, const char *path, FILE **out);
+int cli_txn_file_open(const struct cli *cli, const char *path, FILE **out,
+                      struct cli_txn_idleness *idleness);
 
 /* True unless this command is the only unfinished one. */
 bool cli_txn_file_has_unfinished_step(FILE *file);
