@@ -5,23 +5,17 @@
 
 #include "client/gateway/s3/api/handlers.h"
 
-#define READER  SHERD_ROLE_READER
-#define WRITER  SHERD_ROLE_WRITER
-#define LISTING "prefix delimiter encoding-type "
-#define READING                                                                  \
-    "partNumber versionId response-cache-control response-content-disposition "  \
-    "response-content-encoding response-content-language response-content-type " \
-    "response-expires"
+#define READER SHERD_ROLE_READER
+#define WRITER SHERD_ROLE_WRITER
 
 /* The first route that fits counts. */
 /* clang-format off */
 static const struct s3_route routes[] = {
-    {"GET", S3_OBJECT, "uploadId", "max-parts part-number-marker encoding-type", READER, 0,
-     &s3_list_parts, "list_parts"},
+    {"GET", S3_OBJECT, "uploadId", "", READER, 0, &s3_list_parts, "list_parts"},
     {"GET", S3_OBJECT, "tagging", "versionId", READER, 0,
      &s3_get_object_tagging, "get_object_tagging"},
-    {"GET", S3_OBJECT, NULL, READING, READER, 0, &s3_get_object, "get_object"},
-    {"HEAD", S3_OBJECT, NULL, READING, READER, 0, &s3_get_object, "head_object"},
+    {"GET", S3_OBJECT, NULL, "partNumber versionId", READER, 0, &s3_get_object, "get_object"},
+    {"HEAD", S3_OBJECT, NULL, "partNumber versionId", READER, 0, &s3_get_object, "head_object"},
     {"PUT", S3_OBJECT, "uploadId", "partNumber", WRITER, S3_ROUTE_COPIES,
      &s3_upload_part_copy, "upload_part_copy"},
     {"PUT", S3_OBJECT, "uploadId", "partNumber", WRITER, 0, &s3_upload_part, "upload_part"},
@@ -39,44 +33,58 @@ static const struct s3_route routes[] = {
     {"GET", S3_BUCKET, "location", "", READER, 0, &s3_get_bucket_location, "get_bucket_location"},
     {"GET", S3_BUCKET, "versioning", "", READER, 0,
      &s3_get_bucket_versioning, "get_bucket_versioning"},
-    {"GET", S3_BUCKET, "uploads", LISTING "max-uploads key-marker upload-id-marker", READER, 0,
+    {"GET", S3_BUCKET, "uploads", "", READER, 0,
      &s3_list_multipart_uploads, "list_multipart_uploads"},
-    {"GET", S3_BUCKET, "versions", LISTING "max-keys key-marker version-id-marker", READER, 0,
+    {"GET", S3_BUCKET, "versions", "", READER, 0,
      &s3_list_object_versions, "list_object_versions"},
-    {"GET", S3_BUCKET, "list-type", LISTING "max-keys continuation-token start-after fetch-owner",
-     READER, 0, &s3_list_objects_v2, "list_objects_v2"},
-    {"GET", S3_BUCKET, NULL, LISTING "max-keys marker", READER, 0,
-     &s3_list_objects, "list_objects"},
+    {"GET", S3_BUCKET, "list-type", "", READER, 0, &s3_list_objects_v2, "list_objects_v2"},
+    {"GET", S3_BUCKET, NULL, "", READER, 0, &s3_list_objects, "list_objects"},
     {"HEAD", S3_BUCKET, NULL, "", READER, 0, &s3_head_bucket, "head_bucket"},
     {"PUT", S3_BUCKET, NULL, "", WRITER, S3_ROUTE_READS_BUCKET, &s3_create_bucket, "create_bucket"},
     {"POST", S3_BUCKET, "delete", "", WRITER, 0, &s3_delete_objects, "delete_objects"},
     {"DELETE", S3_BUCKET, NULL, "", WRITER, S3_ROUTE_READS_BUCKET,
      &s3_delete_bucket, "delete_bucket"},
 
-    {"GET", S3_SERVICE, NULL, "prefix max-buckets continuation-token", READER,
-     S3_ROUTE_READS_BUCKET, &s3_list_buckets, "list_buckets"},
+    {"GET", S3_SERVICE, NULL, "", READER, S3_ROUTE_READS_BUCKET,
+     &s3_list_buckets, "list_buckets"},
 };
 /* clang-format on */
 
-/* Headers that ask for what sherd does not do. A name stands for all that begin with it. */
+/* The parameters that make a request another operation, at Amazon or at MinIO. To ignore one would
+ * turn DELETE /bucket?policy into DeleteBucket. */
+static const char subresources[] =
+    "abac accelerate acl analytics attributes cors delete encryption events intelligent-tiering "
+    "inventory lambdaArn legal-hold lifecycle list-type location logging metadataConfiguration "
+    "metadataInventoryTable metadataJournalTable metadataTable metrics notification object-lock "
+    "ownershipControls partNumber policy policyStatus publicAccessBlock renameObject replication "
+    "replication-metrics requestPayment restore retention select session tagging torrent uploadId "
+    "uploads versionId versioning versions website";
+
+/* Headers that ask for what sherd does not do. A name stands for all that begin with it, and the
+ * first row that fits counts. */
+/* clang-format off */
 static const struct {
     const char *name;
-    const char *harmless; /* values that change nothing, separated by spaces */
+    const char *methods;  /* in whose requests it has a meaning, separated by spaces */
+    const char *harmless; /* values that change nothing, likewise */
 } unsupported[] = {
-    {"x-amz-acl",                                "private bucket-owner-full-control bucket-owner-read"},
-    {"x-amz-bucket-object-lock-enabled",         "false False"                                        },
-    {"x-amz-copy-source-server-side-encryption", ""                                                   },
-    {"x-amz-grant-",                             ""                                                   },
-    {"x-amz-if-match-",                          ""                                                   },
-    {"x-amz-object-lock-",                       "OFF"                                                },
-    {"x-amz-object-ownership",                   "BucketOwnerEnforced"                                },
-    {"x-amz-rename-source",                      ""                                                   },
-    {"x-amz-server-side-encryption",             ""                                                   },
-    {"x-amz-storage-class",                      "STANDARD"                                           },
-    {"x-amz-tagging",                            "COPY REPLACE"                                       }, /* those are values of x-amz-tagging-directive */
-    {"x-amz-website-redirect-location",          ""                                                   },
-    {"x-amz-write-offset-bytes",                 ""                                                   },
+    {"x-amz-acl", "PUT POST", "private bucket-owner-full-control bucket-owner-read"},
+    {"x-amz-bucket-object-lock-enabled", "PUT", "false False"},
+    {"x-amz-copy-source-server-side-encryption", "PUT", ""},
+    {"x-amz-grant-", "PUT POST", ""},
+    {"x-amz-if-match-", "DELETE", ""},
+    {"x-amz-object-lock-", "PUT POST", "OFF"},
+    {"x-amz-object-ownership", "PUT", "BucketOwnerEnforced"},
+    {"x-amz-rename-source", "PUT", ""},
+    {"x-amz-server-side-encryption-customer-", "GET HEAD PUT POST", ""},
+    {"x-amz-server-side-encryption", "PUT POST", ""},
+    {"x-amz-storage-class", "PUT POST", "STANDARD"},
+    {"x-amz-tagging-directive", "", ""}, /* there are no tags to copy or to replace */
+    {"x-amz-tagging", "PUT POST", ""},
+    {"x-amz-website-redirect-location", "PUT POST", ""},
+    {"x-amz-write-offset-bytes", "PUT", ""},
 };
+/* clang-format on */
 
 static bool has_word(const char *words, const char *word)
 {
@@ -92,17 +100,28 @@ static bool begins_with(const char *name, const char *prefix)
 
 static bool check_header(void *context, const char *name, const char *value)
 {
+    struct s3_request *r = context;
+
     if (!begins_with(name, "x-amz-") || *value == '\0') return true;
-    for (size_t i = 0; i < sizeof(unsupported) / sizeof(unsupported[0]); i++)
-        if (begins_with(name, unsupported[i].name) && !has_word(unsupported[i].harmless, value))
-            return s3_fail_with(context, S3_NOT_IMPLEMENTED,
-                                "The header %.64s asks for a function that is not implemented.",
-                                name);
+    for (size_t i = 0; i < sizeof(unsupported) / sizeof(unsupported[0]); i++) {
+        if (!begins_with(name, unsupported[i].name)) continue;
+        return !has_word(unsupported[i].methods, r->web.method) ||
+               has_word(unsupported[i].harmless, value) ||
+               s3_fail_with(r, S3_NOT_IMPLEMENTED,
+                            "The header %.64s asks for a function that is not implemented.", name);
+    }
     return true;
 }
 
-/* An unknown parameter may name a subresource. To ignore it would turn DELETE /bucket?policy into
- * DeleteBucket. As at Amazon, those that begin with "x-" name none. */
+/* Amazon keeps adding subresources, and they have no value. A write that took one for a hint would
+ * replace or delete the object itself. Those that begin with "x-" name none. */
+static bool names_subresource(const struct s3_route *route, const struct s3_parameter *parameter)
+{
+    return has_word(subresources, parameter->name) ||
+           (route->role == WRITER && parameter->value.size == 0 &&
+            !begins_with(parameter->name, "x-"));
+}
+
 static bool check_parameters(struct s3_request *r, const struct s3_route *route,
                              const struct s3_target *target)
 {
@@ -111,7 +130,8 @@ static bool check_parameters(struct s3_request *r, const struct s3_route *route,
     for (size_t i = 0; i < target->parameter_count; i++) {
         const char *name = target->parameters[i].name;
 
-        if (!begins_with(name, "x-") && !has_word(route->parameters, name) &&
+        if (names_subresource(route, &target->parameters[i]) &&
+            !has_word(route->subresources, name) &&
             (!route->selector || strcmp(name, route->selector) != 0))
             return s3_fail_with(r, S3_NOT_IMPLEMENTED,
                                 "The parameter '%.64s' is not implemented for this request.", name);

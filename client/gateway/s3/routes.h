@@ -17,8 +17,8 @@ enum s3_route_flags {
 struct s3_route {
     const char *method;
     enum s3_level level;
-    const char *selector;   /* a parameter that it must have, or NULL */
-    const char *parameters; /* the others that it may have, separated by spaces */
+    const char *selector;     /* a parameter that it must have, or NULL */
+    const char *subresources; /* the other ones that it may name, separated by spaces */
     enum sherd_role role;
     unsigned flags;
     const struct s3_handler *handler;

@@ -98,6 +98,7 @@ void s3_xml_bool(struct gateway_buffer *out, const char *name, bool value)
     s3_xml_text(out, name, value ? "true" : "false");
 }
 
+/* Clients compare it with Last-Modified, which has whole seconds. */
 void s3_xml_time(struct gateway_buffer *out, const char *name, uint64_t wall_ms)
 {
     time_t seconds = (time_t)(wall_ms / 1000);
@@ -105,9 +106,8 @@ void s3_xml_time(struct gateway_buffer *out, const char *name, uint64_t wall_ms)
 
     gmtime_r(&seconds, &t);
     s3_xml_open(out, name);
-    gateway_buffer_printf(out, "%04d-%02d-%02dT%02d:%02d:%02d.%03uZ", t.tm_year + 1900,
-                          t.tm_mon + 1, t.tm_mday, t.tm_hour, t.tm_min, t.tm_sec,
-                          (unsigned)(wall_ms % 1000));
+    gateway_buffer_printf(out, "%04d-%02d-%02dT%02d:%02d:%02d.000Z", t.tm_year + 1900, t.tm_mon + 1,
+                          t.tm_mday, t.tm_hour, t.tm_min, t.tm_sec);
     s3_xml_close(out, name);
 }
 

@@ -50,13 +50,24 @@ static void on_written(struct sherd_op *op)
         s3_fail_outcome(r, op->outcome);
 }
 
+/* As at Amazon, only a request for the default region succeeds again. That has no location. */
+static bool is_repetition(const struct s3_request *r, const struct s3_bucket *present)
+{
+    const struct s3_xml *location = s3_xml_find(r->xml, "LocationConstraint");
+
+    return (!location || location->text.size == 0) &&
+           strcmp(present->ns_name, r->bucket.ns_name) == 0;
+}
+
 /* The name of a bucket whose namespace was dropped is free. */
 static void on_record(struct s3_lookup *lookup, enum sherd_outcome outcome)
 {
     struct s3_request *r = lookup->context;
     struct creation *c = r->state;
 
-    if (outcome == SHERD_OK) {
+    if (outcome == SHERD_OK && is_repetition(r, &lookup->bucket)) {
+        reply(r);
+    } else if (outcome == SHERD_OK) {
         s3_fail(r, may_create(r, &lookup->bucket) ? S3_BUCKET_ALREADY_OWNED_BY_YOU
                                                   : S3_BUCKET_ALREADY_EXISTS);
     } else if (outcome != SHERD_NOT_FOUND && outcome != SHERD_NO_NAMESPACE) {

@@ -4,16 +4,26 @@
 #include "client/gateway/s3/api/handlers.h"
 #include "client/gateway/s3/buckets.h"
 
-static void reply_head(struct s3_request *r) { s3_reply_empty(r, MHD_HTTP_OK); }
+/* A bucket's namespace stands for its region. An empty location stands for S3's default region. */
+static const char *location_of(const struct s3_bucket *bucket)
+{
+    return strcmp(bucket->ns_name, S3_BUCKETS_NAMESPACE) != 0 ? bucket->ns_name : "";
+}
 
-/* An empty location stands for S3's default region. */
+static void reply_head(struct s3_request *r)
+{
+    const char *location = location_of(&r->bucket);
+
+    s3_reply_empty(r, MHD_HTTP_OK);
+    s3_reply_header(r, "x-amz-bucket-region", "%s", *location != '\0' ? location : "us-east-1");
+}
+
 static void reply_location(struct s3_request *r)
 {
     struct gateway_buffer xml = {0};
 
     s3_xml_begin(&xml, "LocationConstraint");
-    if (strcmp(r->bucket.ns_name, S3_BUCKETS_NAMESPACE) != 0)
-        gateway_buffer_add_text(&xml, r->bucket.ns_name);
+    gateway_buffer_add_text(&xml, location_of(&r->bucket));
     s3_xml_close(&xml, "LocationConstraint");
     s3_reply_xml(r, &xml);
 }

@@ -11,6 +11,7 @@
 struct completion {
     struct s3_upload_state upload;
     struct s3_assembly assembly;
+    enum s3_error list_error; /* of the named parts; it counts only if the upload exists */
     enum s3_algorithm algorithm;
     const char *expected_checksum; /* NULL if the client has sent none */
 
@@ -83,7 +84,12 @@ static void refuse_unless_completed(struct s3_request *r, s3_step_fn *refuse)
 
 static void on_upload_missing(struct s3_request *r)
 {
-    refuse_unless_completed(r, s3_upload_fail_missing);
+    const struct completion *c = r->state;
+
+    if (c->list_error != S3_OK)
+        s3_upload_fail_missing(r);
+    else
+        refuse_unless_completed(r, s3_upload_fail_missing);
 }
 
 static void refuse_part(struct s3_request *r) { s3_fail(r, S3_INVALID_PART); }
@@ -230,17 +236,18 @@ static void on_upload(struct s3_request *r)
         .context = r,
     };
 
-    if (choose_checksum(r)) s3_request_await(r, s3_records_list(r->client, &query));
+    if (c->list_error != S3_OK)
+        s3_fail(r, c->list_error);
+    else if (choose_checksum(r))
+        s3_request_await(r, s3_records_list(r->client, &query));
 }
 
 static void run(struct s3_request *r)
 {
     struct completion *c = r->state;
-    enum s3_error error = s3_assembly_parse(&c->assembly, r->xml);
 
-    if (error != S3_OK)
-        s3_fail(r, error);
-    else if (s3_object_prepare_commit(r, &c->commit))
+    c->list_error = s3_assembly_parse(&c->assembly, r->xml);
+    if (s3_object_prepare_commit(r, &c->commit))
         s3_upload_find(r, &c->upload, on_upload, on_upload_missing);
 }
 
