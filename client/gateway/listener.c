@@ -13,6 +13,7 @@
 
 #include "client/base/log.h"
 #include "client/base/loopback.h"
+#include "client/gateway/core/socket.h"
 
 enum { BACKLOG = 4096 };
 
@@ -26,6 +27,7 @@ static int listen_on(struct gateway_listener *listener, const struct sockaddr *a
     if (!listener->is_unix) { /* accepted sockets inherit these */
         setsockopt(listener->fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
         setsockopt(listener->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+        gateway_socket_probe_idle(listener->fd);
     }
     if (bind(listener->fd, address, size) == 0 && listen(listener->fd, BACKLOG) == 0) return 0;
 

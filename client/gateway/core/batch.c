@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "client/base/clock.h"
+#include "client/gateway/core/lanes.h"
 #include "client/gateway/core/limits.h"
 
 enum {
@@ -15,6 +16,10 @@ enum {
      * sent and the limits on memory enforced. */
     SHARED_BYTES_MAX = 16 << 20,
     VALIDATIONS_MAX = 4,
+    /* Clients' estimates of the cluster's time differ a little, and the kernel's times are coarse.
+     */
+    CLOCK_SLACK_MS = 20,
+    VERSION_COUNTER_BITS = 16, /* of a version's clock, below the milliseconds */
 };
 
 struct gateway_batch *gateway_batch_new(struct sherd_client *client, struct gateway_job **jobs,
@@ -71,7 +76,82 @@ static enum sherd_outcome outcome_of_errno(int rc)
 
 static bool was_found(const struct sherd_op *read) { return read->outcome != SHERD_NOT_FOUND; }
 
+/* Jobs whose sender has left */
+
+static uint64_t local_ms(void) { return sherd_clock_now_us() / 1000; }
+
+/* When a version was made, by this machine's monotonic clock. */
+static uint64_t made_ms(const struct gateway_batch *b, struct sherd_version version)
+{
+    uint64_t sum_ms = (version.clock >> VERSION_COUNTER_BITS) + local_ms();
+    uint64_t cluster_ms = sherd_now_ms(b->client);
+
+    return sum_ms > cluster_ms ? sum_ms - cluster_ms : 0;
+}
+
+/* A fetch from an origin makes a version, but is nobody's write. */
+static void note_read(const struct gateway_batch *b, const struct gateway_slot *slot)
+{
+    struct gateway_lane *lane = slot->key->lane;
+    uint64_t at_ms = made_ms(b, slot->read.result.version);
+
+    if (lane && !slot->read.fetched && at_ms > lane->written_ms + CLOCK_SLACK_MS)
+        lane->newest_ms = MAX(lane->newest_ms, at_ms);
+}
+
+static void note_change(const struct gateway_job *job)
+{
+    for (const struct gateway_key *key = job->keys; key < job->keys + job->key_count; key++)
+        if (key->lane && key->item->changes != 0)
+            key->lane->newest_ms = MAX(key->lane->newest_ms, key->since_ms);
+}
+
+static bool meets_newer_value(const struct gateway_job *job)
+{
+    for (size_t i = 0; gateway_job_is_orphan(job) && i < job->key_count; i++)
+        if (job->keys[i].lane->newest_ms > job->keys[i].since_ms + CLOCK_SLACK_MS) return true;
+    return false;
+}
+
+/* Only a read can tell whether a key has a newer value, and makes the write conditional. */
+static bool is_blind_orphan(const struct gateway_batch *b, const struct gateway_job *job)
+{
+    for (size_t i = 0; gateway_job_is_orphan(job) && i < b->slot_count; i++)
+        if (b->slots[i].need == GATEWAY_NEED_NOTHING) return true;
+    return false;
+}
+
+static bool has_blind_orphan(const struct gateway_batch *b)
+{
+    for (size_t j = 0; j < b->job_count; j++)
+        if (is_blind_orphan(b, b->jobs[j])) return true;
+    return false;
+}
+
+void gateway_batch_review(struct gateway_batch *b)
+{
+    if (!b->has_run || b->is_withdrawn || !has_blind_orphan(b)) return;
+    b->is_withdrawn = true;
+    if (b->txn) sherd_txn_withdraw(b->txn);
+    for (size_t i = 0; !b->txn && i < b->slot_count; i++)
+        sherd_withdraw(b->client, &b->slots[i].write);
+}
+
 /* Writing */
+
+static void end_write(struct gateway_batch *b, enum sherd_outcome outcome)
+{
+    bool is_cut_short = b->is_withdrawn && (outcome == SHERD_TIMEOUT || outcome == SHERD_NO_QUORUM);
+
+    for (size_t i = 0; outcome == SHERD_OK && i < b->slot_count; i++) {
+        const struct gateway_slot *slot = &b->slots[i];
+        uint64_t at_ms = made_ms(b, slot->item.version); /* its clock may be ahead */
+
+        if (slot->key->lane && slot->item.changes != 0)
+            slot->key->lane->written_ms = MAX(local_ms(), at_ms);
+    }
+    b->done(b, is_cut_short ? SHERD_CONFLICT : outcome);
+}
 
 /* Only a key that has had no value all along needs no write. One that was created and deleted again
  * does, since a WATCH must notice that. */
@@ -127,7 +207,7 @@ static void on_written(struct sherd_op *op)
     struct gateway_batch *b = op->context;
 
     b->slots[0].item.version = op->result.version;
-    b->done(b, op->outcome == SHERD_NOT_FOUND ? SHERD_CONFLICT : op->outcome);
+    end_write(b, op->outcome == SHERD_NOT_FOUND ? SHERD_CONFLICT : op->outcome);
 }
 
 static int write_one(struct gateway_batch *b)
@@ -150,12 +230,7 @@ static int write_one(struct gateway_batch *b)
     return sherd_submit(b->client, op);
 }
 
-static void on_committed(void *context, enum sherd_outcome outcome)
-{
-    struct gateway_batch *b = context;
-
-    b->done(b, outcome);
-}
+static void on_committed(void *context, enum sherd_outcome outcome) { end_write(context, outcome); }
 
 static int commit(struct gateway_batch *b)
 {
@@ -208,7 +283,7 @@ static void write_more(struct gateway_batch *b)
         b->pending += rc == 0;
     }
     if (b->pending == 0)
-        b->done(b, b->outcome != SHERD_OK && b->has_written_some ? SHERD_UNCERTAIN : b->outcome);
+        end_write(b, b->outcome != SHERD_OK && b->has_written_some ? SHERD_UNCERTAIN : b->outcome);
 }
 
 static int write_back(struct gateway_batch *b)
@@ -231,9 +306,11 @@ static void fill_item(struct gateway_batch *b, struct gateway_slot *slot, uint64
 
     sherd_ns_rules(b->client, slot->key->ns, &rules);
     item->default_expires_ms = rules.ttl_ms != 0 ? now_ms + rules.ttl_ms : 0;
+    item->writes_to_origin = rules.write != SHERD_NS_WRITE_NONE;
     item->value_max =
         rules.value_max != 0 ? MIN(rules.value_max, SHERD_VALUE_MAX) : SHERD_VALUE_MAX;
     if (slot->need == GATEWAY_NEED_NOTHING) return;
+    note_read(b, slot);
     item->version = read->result.version;
     item->exists = was_found(read);
     if (!item->exists) return;
@@ -258,12 +335,16 @@ static unsigned count_changes(const struct gateway_batch *b)
 static enum sherd_outcome run_job(struct gateway_batch *b, struct gateway_job *job)
 {
     unsigned changes = count_changes(b);
+    bool is_late = meets_newer_value(job);
 
     job->hits = 0;
     for (size_t i = 0; i < job->key_count; i++)
         job->hits += job->keys[i].item->exists;
     if (!job->run(job)) return SHERD_DENIED;
     job->has_changed = count_changes(b) != changes;
+    job->is_overtaken = is_late && job->has_changed;
+    if (job->is_overtaken) return SHERD_CONFLICT;
+    if (job->has_changed) note_change(job);
     for (size_t i = 0; i < job->key_count; i++) {
         const struct gateway_item *item = job->keys[i].item;
 
@@ -281,7 +362,9 @@ static void add_late_job(struct gateway_batch *b)
 
     if (b->slot_count != 1 || b->job_count == GATEWAY_BATCH_JOBS_MAX || !must_write(slot)) return;
     job = b->next_job(b->jobs[b->job_count - 1]);
-    if (!job || job->needs_version || job->keys[0].need > slot->need) return;
+    if (!job || job->needs_version || job->keys[0].need > slot->need || is_blind_orphan(b, job) ||
+        meets_newer_value(job))
+        return;
     if (!b->longer_list) {
         b->longer_list = malloc(GATEWAY_BATCH_JOBS_MAX * sizeof(struct gateway_job *));
         if (!b->longer_list) return;
@@ -304,7 +387,8 @@ static enum sherd_outcome run_jobs(struct gateway_batch *b)
     for (size_t j = 0; j < b->job_count && outcome == SHERD_OK; j++) {
         struct gateway_job *job = b->jobs[j];
 
-        if (is_closed || (job->needs_version && has_changes)) {
+        /* A job that is overtaken fails its batch, so it must be the first there. */
+        if (is_closed || (job->needs_version && has_changes) || (j > 0 && meets_newer_value(job))) {
             b->job_count = j;
             break;
         }
@@ -453,6 +537,8 @@ static void read_more(struct gateway_batch *b)
     if (b->pending != 0) return;
     if (b->outcome != SHERD_OK)
         b->done(b, b->outcome);
+    else if (b->validations == 0 && has_blind_orphan(b)) /* its sender left during the read */
+        b->done(b, SHERD_CONFLICT);
     else if (b->validations == 0)
         run(b);
     else if (b->is_in_doubt && b->validations < VALIDATIONS_MAX)
@@ -464,17 +550,19 @@ static void read_more(struct gateway_batch *b)
 void gateway_batch_start(struct gateway_batch *b)
 {
     struct sherd_ns_rules rules;
+    bool must_read = has_blind_orphan(b);
 
     release(b);
     b->begun_us = sherd_clock_now_us();
-    b->has_run = false;
+    b->has_run = b->is_withdrawn = false;
     b->validations = 0;
     b->outcome = SHERD_OK;
     b->asked = b->read_bytes = 0;
     /* Without the namespace's rules and the cluster's time no job can run. A read brings both, or
      * says why it cannot. */
     for (struct gateway_slot *slot = b->slots; slot < b->slots + b->slot_count; slot++)
-        if (sherd_now_ms(b->client) == 0 || !sherd_ns_rules(b->client, slot->key->ns, &rules))
+        if (must_read || sherd_now_ms(b->client) == 0 ||
+            !sherd_ns_rules(b->client, slot->key->ns, &rules))
             slot->need = MAX(slot->need, GATEWAY_NEED_META);
     read_more(b);
 }

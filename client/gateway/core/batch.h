@@ -31,6 +31,7 @@ struct gateway_batch {
     void (*done)(struct gateway_batch *batch, enum sherd_outcome outcome);
     uint64_t begun_us; /* when it was last started */
     bool has_run;      /* the jobs did, so a failure is one of their writes */
+    bool is_withdrawn;
 
     /* For the owner. */
     void *owner;
@@ -56,6 +57,10 @@ struct gateway_batch *gateway_batch_new(struct sherd_client *client, struct gate
 
 /* `done` may be called before this returns. */
 void gateway_batch_start(struct gateway_batch *batch);
+
+/* Call it when a sender has left. If the batch is writing for that sender without having read, it
+ * withdraws the write. Should that then fail, the outcome is CONFLICT, and the next start reads. */
+void gateway_batch_review(struct gateway_batch *batch);
 
 /* The items are valid until then. */
 void gateway_batch_free(struct gateway_batch *batch);

@@ -10,6 +10,7 @@
 
 #include "client/base/log.h"
 #include "client/gateway/core/lobby.h"
+#include "client/gateway/core/socket.h"
 #include "client/gateway/core/tls.h"
 
 enum {
@@ -27,6 +28,7 @@ struct gateway_connection {
     void *state;
     struct gateway_tls_session *tls; /* NULL: it is not encrypted */
     struct gateway_guest guest;
+    struct gateway_sender sender;
     struct gateway_buffer input, output;
     size_t fed, sent; /* of `input` and `output` */
     STAILQ_HEAD(, gateway_reply) replies;
@@ -35,6 +37,7 @@ struct gateway_connection {
     size_t typical_reply; /* a decaying maximum */
     int64_t held, counted;
     uint64_t progress_ms;
+    int queued; /* bytes in the kernel, when the socket was last found blocked */
     bool is_paused, is_blocked, is_incomplete, has_eof, is_ending, is_lingering, is_dirty;
     LIST_ENTRY(gateway_connection) link;
     TAILQ_ENTRY(gateway_connection) dirty_link;
@@ -63,6 +66,11 @@ void *gateway_connection_state(const struct gateway_connection *c) { return c->s
 struct gateway_thread *gateway_connection_thread(const struct gateway_connection *c)
 {
     return c->thread;
+}
+
+struct gateway_sender *gateway_connection_sender(struct gateway_connection *c)
+{
+    return &c->sender;
 }
 
 bool gateway_connection_is_idle(const struct gateway_connection *c) { return c->reply_count == 0; }
@@ -110,10 +118,18 @@ bool gateway_connection_hold(struct gateway_connection *c, int64_t bytes)
 
 static size_t unsent(const struct gateway_connection *c) { return c->output.size - c->sent; }
 
+static void note_leaving(struct gateway_connection *c)
+{
+    if (c->sender.has_left) return;
+    gateway_sender_leave(&c->sender);
+    if (c->reply_count != 0) gateway_jobs_review(c->thread->jobs);
+}
+
 /* The requests that run go on, but their replies are dropped. */
 static void close_socket(struct gateway_connection *c)
 {
     if (c->watcher.fd < 0) return;
+    note_leaving(c);
     gateway_loop_watch(c->thread->loop, &c->watcher, 0);
     gateway_lobby_leave(&c->guest);
     gateway_tls_session_free(c->tls);
@@ -295,6 +311,7 @@ static void on_events(struct gateway_watcher *w, uint32_t events)
 {
     struct gateway_connection *c = (struct gateway_connection *)w;
 
+    if (events & EPOLLRDHUP) note_leaving(c);
     if (events & EPOLLOUT) c->is_blocked = false;
     if ((events & EPOLLIN) || gateway_tls_is_blocked(c->tls))
         receive(c);
@@ -320,6 +337,7 @@ void gateway_connection_open(struct gateway_thread *thread, const struct gateway
     }
     if (gateway->users || c->tls) gateway_lobby_enter(thread->lobby, &c->guest, fd);
     c->watcher = (struct gateway_watcher){.fd = fd, .on_events = on_events};
+    c->sender.fd = fd;
     c->thread = thread;
     c->stream = stream;
     c->state = state;
@@ -341,6 +359,7 @@ static void free_connection(struct gateway_connection *c)
     if (c->is_dirty) TAILQ_REMOVE(&c->thread->connections->dirty, c, dirty_link);
     count_memory(c, 0);
     LIST_REMOVE(c, link);
+    gateway_sender_fini(&c->sender);
     gateway_buffer_fini(&c->input);
     gateway_buffer_fini(&c->output);
     free(c);
@@ -394,18 +413,24 @@ static void serve(struct gateway_connection *c)
     bool reads = !c->has_eof && (c->is_ending || !has_requests);
     bool writes = c->is_blocked || gateway_tls_is_blocked(c->tls);
     /* EPOLLERR keeps it registered while it waits for nothing else. */
-    uint32_t events = EPOLLERR | (reads ? EPOLLIN : 0U) | (writes ? EPOLLOUT : 0U);
+    uint32_t events = EPOLLERR | (reads ? EPOLLIN : 0U) | (writes ? EPOLLOUT : 0U) |
+                      (c->sender.has_left ? 0U : EPOLLRDHUP);
     if (gateway_loop_watch(c->thread->loop, &c->watcher, events) < 0) close_socket(c);
 }
 
-static void close_stalled(struct gateway_connections *all, uint64_t now_ms)
+static void close_unwanted(struct gateway_connections *all, uint64_t now_ms)
 {
     struct gateway_connection *c;
 
     LIST_FOREACH(c, &all->all, link)
     {
-        uint64_t silent_ms = now_ms - c->progress_ms;
+        if (c->watcher.fd < 0) continue;
+        if (c->is_blocked && gateway_socket_has_moved(c->watcher.fd, &c->queued))
+            c->progress_ms = now_ms;
 
+        uint64_t silent_ms = now_ms - c->progress_ms;
+        if (gateway_users_has_lapsed(gateway_loop_gateway(all->loop), c->stream->login_of(c)))
+            close_socket(c);
         if (c->is_lingering && silent_ms >= (all->is_draining ? 0 : LINGER_MS)) close_socket(c);
         if (c->watcher.fd < 0 || silent_ms < GATEWAY_STALL_MS) continue;
         if (c->is_blocked) {
@@ -434,7 +459,7 @@ static int turn(struct gateway_task *task)
     struct gateway_connection *c;
 
     if (now_ms >= all->check_ms) {
-        close_stalled(all, now_ms);
+        close_unwanted(all, now_ms);
         all->check_ms = now_ms + STALL_CHECK_MS;
     }
     while ((c = take_dirty(all)) != NULL)

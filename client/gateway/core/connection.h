@@ -8,6 +8,7 @@
 
 #include "client/gateway/core/buffer.h"
 #include "client/gateway/core/protocol.h"
+#include "client/gateway/core/users.h"
 
 struct gateway_connection;
 
@@ -22,6 +23,9 @@ struct gateway_stream {
 
     /* Optional: frees what the session holds, once the socket is closed and all replies ended. */
     void (*close)(struct gateway_connection *c);
+
+    /* Who has signed in. The connection is closed within a second once that login lapses. */
+    const struct gateway_login *(*login_of)(struct gateway_connection *c);
 
     /* An error reply that is sent before the connection is closed for a limit. */
     void (*refuse)(struct gateway_connection *c, struct gateway_buffer *out, const char *why);
@@ -51,6 +55,7 @@ void gateway_connection_open(struct gateway_thread *thread, const struct gateway
 void *gateway_connection_session(struct gateway_connection *c);
 void *gateway_connection_state(const struct gateway_connection *c);
 struct gateway_thread *gateway_connection_thread(const struct gateway_connection *c);
+struct gateway_sender *gateway_connection_sender(struct gateway_connection *c);
 
 /* Takes the next place. `request_size` zeroed bytes come with it, for the protocol's own request
  * and the copies of its arguments; see gateway_reply_request(). NULL: there is no memory, and the

@@ -14,6 +14,7 @@ struct deletion {
 
 struct flush {
     struct gateway_jobs *jobs;
+    struct gateway_sender *sender;
     struct sherd_scanner *scanner;
     struct sherd_scan_page page;
     struct deletion *deletions;
@@ -50,7 +51,7 @@ static void on_deleted(struct gateway_job *job, enum sherd_outcome outcome)
 {
     struct flush *f = ((struct deletion *)job)->flush;
 
-    if (f->outcome == SHERD_OK) f->outcome = outcome;
+    if (f->outcome == SHERD_OK && !job->is_overtaken) f->outcome = outcome;
     if (--f->pending == 0) go_on(f);
 }
 
@@ -73,8 +74,11 @@ static void on_page(void *context, enum sherd_outcome outcome)
         if (f->spares_marked && gateway_database_is_marked(f->page.keys[i].key)) continue;
         /* With a look first, the delete is conditional, which works on full nodes too. */
         d->key = (struct gateway_key){.key = f->page.keys[i].key, .need = GATEWAY_NEED_META};
-        d->job = (struct gateway_job){
-            .keys = &d->key, .key_count = 1, .run = delete_item, .done = on_deleted};
+        d->job = (struct gateway_job){.keys = &d->key,
+                                      .key_count = 1,
+                                      .sender = f->sender,
+                                      .run = delete_item,
+                                      .done = on_deleted};
         d->flush = f;
         f->pending++;
         gateway_jobs_submit(f->jobs, &d->job);
@@ -82,14 +86,16 @@ static void on_page(void *context, enum sherd_outcome outcome)
     if (f->pending == 0) go_on(f);
 }
 
-bool gateway_flush(struct gateway_thread *thread, int database, sherd_done_fn *done, void *context)
+bool gateway_flush(struct gateway_connection *c, int database, sherd_done_fn *done, void *context)
 {
+    struct gateway_thread *thread = gateway_connection_thread(c);
     struct flush *f = calloc(1, sizeof(*f));
     char prefix[GATEWAY_DATABASE_PREFIX_SIZE];
     struct sherd_scan_options options = {.prefix.data = prefix};
 
     if (!f) return false;
     *f = (struct flush){.jobs = thread->jobs,
+                        .sender = gateway_connection_sender(c),
                         .client = gateway_loop_client(thread->loop),
                         .spares_marked = database == 0,
                         .done = done,

@@ -65,16 +65,22 @@ enum gateway_sign_in gateway_identity_sign_in(struct gateway_sign_ins *sign_ins,
                                               struct gateway_identity *identity,
                                               struct sherd_bytes name, struct sherd_bytes password)
 {
-    identity->has_waited =
-        !identity->has_waited &&
-        !gateway_users_try(sign_ins->gateway, name, password, &identity->login) &&
-        begin_waiting(sign_ins, c);
+    bool is_known = gateway_users_try(sign_ins->gateway, name, password, &identity->login);
+
+    identity->has_waited = !is_known && !identity->has_waited && begin_waiting(sign_ins, c);
     if (identity->has_waited) return GATEWAY_SIGN_IN_WAITS;
-    if (!gateway_users_sign_in(sign_ins->gateway, name, password, &identity->login))
-        return GATEWAY_SIGN_IN_WRONG;
-    identity->requests = 0;
-    gateway_connection_admit(c);
-    return GATEWAY_SIGN_IN_DONE;
+    if (is_known) {
+        identity->requests = 0;
+        gateway_connection_admit(c);
+        return GATEWAY_SIGN_IN_DONE;
+    }
+    if (!gateway_users_are_current(sign_ins->gateway->users)) {
+        gateway_connection_end(c); /* or the requests behind it would be refused as anonymous */
+        return GATEWAY_SIGN_IN_UNAVAILABLE;
+    }
+    /* The name is not logged, because it may be a password that was typed in the wrong place. */
+    gateway_users_note_refusal(sign_ins->gateway, "its user name or password is wrong");
+    return GATEWAY_SIGN_IN_WRONG;
 }
 
 const char *gateway_identity_limit(struct gateway *gateway, struct gateway_identity *identity,

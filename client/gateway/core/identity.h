@@ -22,7 +22,9 @@ struct gateway_identity {
 
 enum gateway_sign_in {
     GATEWAY_SIGN_IN_DONE,
-    GATEWAY_SIGN_IN_WRONG, /* an earlier login stays */
+    GATEWAY_SIGN_IN_WRONG,       /* an earlier login stays */
+    GATEWAY_SIGN_IN_UNAVAILABLE, /* the caller says GATEWAY_USERS_UNAVAILABLE; the connection ends
+                                  */
     GATEWAY_SIGN_IN_WAITS, /* `feed` must return 0, and will be given the same request again */
 };
 

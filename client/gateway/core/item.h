@@ -20,6 +20,7 @@ struct gateway_item {
 
     uint64_t default_expires_ms; /* for a new value without a time to live, as its namespace says */
     uint64_t value_max;          /* the largest value that can be stored here */
+    bool writes_to_origin;       /* its namespace does, deletes included */
 
     /* For jobs.c. */
     unsigned changes;

@@ -5,6 +5,7 @@
 #include <bsd/sys/queue.h>
 
 #include "client/gateway/core/item.h"
+#include "client/gateway/core/sender.h"
 
 enum gateway_need {
     GATEWAY_NEED_NOTHING, /* `run` overwrites or deletes the key without looking at it */
@@ -21,6 +22,8 @@ struct gateway_key {
     /* Valid in `run` and, after SHERD_OK, for the version in `done`. A key that a job names twice
      * has one item. */
     struct gateway_item *item;
+
+    uint64_t since_ms; /* for jobs.c and batch.c: what was written after it is newer than the job */
 
     /* For lanes.c. */
     struct gateway_job *job;
@@ -40,6 +43,10 @@ struct gateway_job {
     /* It only sets or deletes keys, whatever they held. Where writes go to an origin, which has no
      * transactions, it writes them one by one instead of ending UNSUPPORTED. */
     bool may_split;
+    /* Optional. Once it has left, the job replaces no value that is newer than its request. It
+     * ends with CONFLICT instead, and `is_overtaken` is set. */
+    struct gateway_sender *sender;
+    bool only_adds; /* to a number or a text, so it replaces nothing and is never overtaken */
 
     /* May be called several times, so it starts its reply anew each time and has no other effect.
      * Returns false to discard its changes; the outcome is then SHERD_DENIED. */
@@ -49,6 +56,11 @@ struct gateway_job {
      * have happened; after any other outcome nothing did. */
     void (*done)(struct gateway_job *job, enum sherd_outcome outcome);
 
+    /* Optional: called before `done` if the job has failed. If it returns true, the job keeps its
+     * place and runs again, and it may have raised the `need` of its keys. */
+    bool (*recover)(struct gateway_job *job, enum sherd_outcome outcome);
+
+    bool is_overtaken;
     uint64_t now_ms; /* the cluster's time, for `run` */
 
     /* For jobs.c. */
@@ -58,5 +70,11 @@ struct gateway_job {
     bool is_solo, has_changed;
     STAILQ_ENTRY(gateway_job) link;
 };
+
+/* Whether it must not replace a newer value. */
+static inline bool gateway_job_is_orphan(const struct gateway_job *job)
+{
+    return job->sender && job->sender->has_left && !job->only_adds;
+}
 
 #endif

@@ -20,6 +20,7 @@ struct gateway_jobs {
     struct gateway_lanes lanes;
     struct gateway_job_list refused;
     LIST_HEAD(, gateway_batch) waiting; /* to be started again */
+    LIST_HEAD(, gateway_batch) running;
     size_t count;
     bool has_ended_some;
 };
@@ -76,18 +77,33 @@ static bool stays(const struct gateway_batch *batch, struct gateway_job *job,
     return job->is_solo || (batch->has_run && !job->has_changed);
 }
 
+static bool recovers(struct gateway_job *job, enum sherd_outcome outcome)
+{
+    return outcome != SHERD_OK && job->recover && job->recover(job, outcome);
+}
+
+static void note_writes(const struct gateway_job *job)
+{
+    for (size_t i = 0; job->sender && job->has_changed && i < job->key_count; i++)
+        gateway_sender_note_write(job->sender, job->keys[i].lane->hash);
+}
+
 static void on_batch_done(struct gateway_batch *batch, enum sherd_outcome outcome)
 {
     struct gateway_jobs *jobs = batch->owner;
 
-    if (outcome == SHERD_CONFLICT) {
+    LIST_REMOVE(batch, link);
+    if (batch->jobs[0]->is_overtaken) {
+        batch->job_count = 1; /* the others have not run, and stay in their lane */
+    } else if (outcome == SHERD_CONFLICT) {
         /* Late jobs have not waited for as long as the others, so they stay in their lane. */
         batch->job_count -= batch->late_count;
         batch->late_count = 0;
         if (try_again(jobs, batch)) return;
     }
     for (size_t j = batch->job_count; j-- > 0;) {
-        if (!stays(batch, batch->jobs[j], outcome)) {
+        if (outcome == SHERD_OK) note_writes(batch->jobs[j]);
+        if (!stays(batch, batch->jobs[j], outcome) && !recovers(batch->jobs[j], outcome)) {
             gateway_lanes_leave(&jobs->lanes, batch->jobs[j]);
             continue;
         }
@@ -116,6 +132,12 @@ static struct gateway_job *next_job(const struct gateway_job *last)
                                                                     : NULL;
 }
 
+static void run_batch(struct gateway_jobs *jobs, struct gateway_batch *batch)
+{
+    LIST_INSERT_HEAD(&jobs->running, batch, link);
+    gateway_batch_start(batch);
+}
+
 static void start(struct gateway_jobs *jobs, struct gateway_job *job)
 {
     struct gateway_job *list[GATEWAY_BATCH_JOBS_MAX];
@@ -133,7 +155,7 @@ static void start(struct gateway_jobs *jobs, struct gateway_job *job)
     batch->owner = jobs;
     batch->next_job = next_job;
     batch->done = on_batch_done;
-    gateway_batch_start(batch);
+    run_batch(jobs, batch);
 }
 
 static struct gateway_job *take_first(struct gateway_job_list *list)
@@ -156,7 +178,7 @@ static int turn(struct gateway_task *task)
     {
         if (batch->due_ms > gateway_now_ms()) continue;
         LIST_REMOVE(batch, link);
-        gateway_batch_start(batch);
+        run_batch(jobs, batch);
     }
     while ((job = take_first(&jobs->refused)) != NULL)
         end_job(jobs, job, job->outcome);
@@ -202,11 +224,26 @@ static enum sherd_outcome check(const struct gateway_job *job)
 void gateway_jobs_submit(struct gateway_jobs *jobs, struct gateway_job *job)
 {
     jobs->count++;
-    job->is_solo = job->has_changed = false;
+    job->is_solo = job->has_changed = job->is_overtaken = false;
     job->outcome = check(job);
     if (job->outcome == SHERD_OK && !gateway_lanes_join(&jobs->lanes, job))
         job->outcome = SHERD_NO_MEMORY;
-    if (job->outcome != SHERD_OK) STAILQ_INSERT_TAIL(&jobs->refused, job, link);
+    if (job->outcome != SHERD_OK) {
+        STAILQ_INSERT_TAIL(&jobs->refused, job, link);
+        return;
+    }
+    /* A job that is submitted again keeps its times. */
+    for (struct gateway_key *key = job->keys; key < job->keys + job->key_count; key++)
+        if (job->sender && key->since_ms == 0)
+            key->since_ms = gateway_sender_stamp(job->sender, key->lane->hash);
+}
+
+void gateway_jobs_review(struct gateway_jobs *jobs)
+{
+    struct gateway_batch *batch;
+
+    LIST_FOREACH(batch, &jobs->running, link)
+    gateway_batch_review(batch);
 }
 
 const char *gateway_outcome_text(enum sherd_outcome outcome)
@@ -217,7 +254,9 @@ const char *gateway_outcome_text(enum sherd_outcome outcome)
     case SHERD_TOO_BIG:
         return "too large: the limits are 4 MiB a value (or the namespace's own), 64 MiB and 16384 "
                "keys a request, and 256 keys where several are written at once; nothing changed";
-    case SHERD_CONFLICT: return "other clients kept changing these keys for 5 s; nothing changed";
+    case SHERD_CONFLICT:
+        return "other clients kept changing these keys for 5 s, or changed them after this one had "
+               "ended its connection; nothing changed";
     case SHERD_UNSUPPORTED:
         return "a raft namespace has no transactions, requests of several keys or watches, and one "
                "that writes to an origin has no transactions, hashes or flush; nothing changed";

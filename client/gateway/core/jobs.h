@@ -24,8 +24,13 @@ void gateway_jobs_free(struct gateway_jobs *jobs);
 
 /* A job without keys runs, too. Outcomes beside the cluster's: BAD_ARGUMENT (a key that sherd does
  * not allow), TOO_BIG (a value, or more keys or bytes than a request or transaction may have),
- * CONFLICT (others changed the keys again and again until the deadline), NO_MEMORY. */
+ * CONFLICT (others changed the keys again and again until the deadline, or the job is overtaken),
+ * NO_MEMORY. */
 void gateway_jobs_submit(struct gateway_jobs *jobs, struct gateway_job *job);
+
+/* Call it when the sender of a job has left. Before the cluster is next heard, writes that could
+ * replace a newer value are withdrawn. */
+void gateway_jobs_review(struct gateway_jobs *jobs);
 
 /* One line for an error reply that names the cause, and the limit if there is one. */
 const char *gateway_outcome_text(enum sherd_outcome outcome);

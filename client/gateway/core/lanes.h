@@ -11,6 +11,9 @@ struct gateway_lane {
     TAILQ_HEAD(gateway_key_list, gateway_key) queue;
     struct gateway_lane *next; /* in its bucket */
     uint64_t hash;
+    /* For batch.c, by gateway_now_ms(). */
+    uint64_t newest_ms;  /* when the newest write that its jobs have seen or made was asked for */
+    uint64_t written_ms; /* a version up to this time was written by one of its jobs, or is gone */
     uint32_t ns;
     size_t key_size;
     char key[];

@@ -238,6 +238,12 @@ bool gateway_users_are_current(const struct gateway_users *users)
     return users->standing == FINE && users->newest != NULL;
 }
 
+bool gateway_users_can_refuse(struct gateway *gateway, uint64_t ticket)
+{
+    return gateway_users_is_refreshed(gateway, ticket) &&
+           gateway_users_are_current(roster_of(gateway));
+}
+
 /* Life cycle */
 
 /* Without one, the cluster has no keys and shows all users to everybody. */
@@ -353,15 +359,6 @@ bool gateway_users_try(struct gateway *gateway, struct sherd_bytes name,
            make_login(user, out);
 }
 
-bool gateway_users_sign_in(struct gateway *gateway, struct sherd_bytes name,
-                           struct sherd_bytes password, struct gateway_login *out)
-{
-    if (gateway_users_try(gateway, name, password, out)) return true;
-    /* The name is not logged, because it may be a password that was typed in the wrong place. */
-    gateway_users_note_refusal(gateway, "its user name or password is wrong");
-    return false;
-}
-
 bool gateway_users_find(struct gateway *gateway, const char *name, struct gateway_login *out)
 {
     return make_login(find(gateway, name), out);
@@ -449,6 +446,11 @@ bool gateway_users_has_role(struct gateway *gateway, const struct gateway_login 
 
     const struct sherd_user *user = user_of(gateway, login);
     return user && user->role >= role;
+}
+
+bool gateway_users_has_lapsed(struct gateway *gateway, const struct gateway_login *login)
+{
+    return login->name[0] != '\0' && !user_of(gateway, login);
 }
 
 bool gateway_users_describe(struct gateway *gateway, const struct gateway_login *login,

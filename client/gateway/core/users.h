@@ -33,11 +33,7 @@ void gateway_users_stop(struct gateway_users *users);
 /* Whether the last poll has reached the cluster, and its list is in use. */
 bool gateway_users_are_current(const struct gateway_users *users);
 
-/* Signs in by password. Returns false, and counts a refusal, if name or password is wrong. */
-bool gateway_users_sign_in(struct gateway *gateway, struct sherd_bytes name,
-                           struct sherd_bytes password, struct gateway_login *out);
-
-/* The same, but it counts no refusal. Both leave *out alone if they return false. */
+/* Signs in by password. Returns false, and leaves *out alone, if name or password does not fit. */
 bool gateway_users_try(struct gateway *gateway, struct sherd_bytes name,
                        struct sherd_bytes password, struct gateway_login *out);
 
@@ -46,6 +42,11 @@ bool gateway_users_try(struct gateway *gateway, struct sherd_bytes name,
  * The gateway must have users. */
 uint64_t gateway_users_refresh(struct gateway *gateway);
 bool gateway_users_is_refreshed(struct gateway *gateway, uint64_t ticket);
+
+/* Whether the list is as new as the ticket, so that a secret which does not fit it is wrong.
+ * Otherwise the client must be told of an outage, in these words. */
+bool gateway_users_can_refuse(struct gateway *gateway, uint64_t ticket);
+#define GATEWAY_USERS_UNAVAILABLE "the gateway cannot get the list of users from the cluster"
 
 /* Signs in a user whose identity was proved otherwise. Returns false if there is no such user, or
  * it is revoked. */
@@ -73,6 +74,9 @@ enum gateway_verdict gateway_users_check_namespace(struct gateway *gateway,
 /* Whether the login holds and has at least this role. It counts no refusal. */
 bool gateway_users_has_role(struct gateway *gateway, const struct gateway_login *login,
                             enum sherd_role role);
+
+/* Whether it has signed in, and its user was revoked or rotated since. */
+bool gateway_users_has_lapsed(struct gateway *gateway, const struct gateway_login *login);
 
 /* Copies the login's record, or that of an administrator on a gateway that has no users. Returns
  * false where gateway_users_check() would say GATEWAY_SIGN_IN. */

@@ -6,9 +6,11 @@
 
 #include "client/base/clock.h"
 #include "client/gateway/http/request.h"
+#include "client/gateway/http/sessions.h"
 #include "client/gateway/tokens/tokens.h"
 
-static const char lapsed[] = "the token has expired, or the user was revoked or rotated";
+static const char lapsed[] =
+    "the token has expired or its session has ended, or the user was revoked or rotated";
 
 /* The challenge never offers Basic. A browser would ask for the password, and then send it on
  * behalf of any page. */
@@ -46,14 +48,44 @@ static void retry(struct web_request *web)
     r->retry.again(r);
 }
 
-static bool wait_or_refuse(struct http_request *r, bool is_for_users, const char *why)
+/* Returns false, so that a sign-in can end with it. */
+static bool wait_for_news(struct http_request *r)
 {
-    if (r->retry.has_waited) return refuse(r, why);
-    if (is_for_users) r->retry.users_ticket = gateway_users_refresh(r->server->gateway);
-    if (!is_for_users && has_caught_up(&r->web)) return refuse(r, why);
-    r->retry.has_waited = true;
     web_request_poll(&r->web, has_caught_up, retry);
     return false;
+}
+
+/* A secret is called wrong only if the gateway knows better. Clients do not retry after a 401. */
+static bool report_outage(struct http_request *r, const char *why)
+{
+    struct http_problem problem;
+
+    http_problem_set(&problem, SHERD_NO_CLUSTER, "%s", why);
+    return http_fail_problem(r, &problem);
+}
+
+static bool doubt_users(struct http_request *r, const char *why)
+{
+    struct gateway *gateway = r->server->gateway;
+
+    if (r->retry.users_ticket == 0) {
+        r->retry.users_ticket = gateway_users_refresh(gateway);
+        return wait_for_news(r);
+    }
+    return gateway_users_can_refuse(gateway, r->retry.users_ticket)
+               ? refuse(r, why)
+               : report_outage(r, GATEWAY_USERS_UNAVAILABLE);
+}
+
+static bool doubt_keys(struct http_request *r, const char *fault)
+{
+    if (!r->retry.has_awaited_keys && !has_caught_up(&r->web)) {
+        r->retry.has_awaited_keys = true;
+        return wait_for_news(r);
+    }
+    return fault != jwt_unknown_key || gateway_tokens_are_current(r->server->gateway->tokens)
+               ? refuse(r, fault)
+               : report_outage(r, GATEWAY_KEYS_UNAVAILABLE);
 }
 
 /* Signing in */
@@ -68,15 +100,14 @@ static bool sign_in_by_token(struct http_request *r, const char *token)
         return refuse(r, "the gateway has no jwt_secret, jwks_path or oidc_issuer");
 
     const char *fault = gateway_tokens_verify(gateway->tokens, http_text(token), &claims);
-    if (fault == jwt_unknown_key || fault == jwt_wrong_signature)
-        return wait_or_refuse(r, false, fault);
+    if (fault == jwt_unknown_key || fault == jwt_wrong_signature) return doubt_keys(r, fault);
     if (fault) return refuse(r, fault);
     if (!gateway_users_find(gateway, claims.subject, &login))
-        return wait_or_refuse(r, true, "the token's user does not exist, or was revoked");
+        return doubt_users(r, "the token's user does not exist, or was revoked");
     fault = jwt_check_user(&claims, login.changed_ms);
     /* A token that names a generation may be newer than the gateway's list of users. */
-    if (fault) return claims.generation != 0 ? wait_or_refuse(r, true, fault) : refuse(r, fault);
-    r->pass = (struct http_pass){login, claims.until_ms};
+    if (fault) return claims.generation != 0 ? doubt_users(r, fault) : refuse(r, fault);
+    r->pass = (struct http_pass){.login = login, .until_ms = claims.until_ms};
     return true;
 }
 
@@ -94,7 +125,34 @@ static bool sign_in_by_password(struct http_request *r, const char *encoded)
     }
     gateway_buffer_fini(&decoded);
     if (!is_decoded) return refuse(r, "Basic needs NAME:PASSWORD in base64");
-    return is_known || wait_or_refuse(r, true, "the name or the password is wrong");
+    return is_known || doubt_users(r, "the name or the password is wrong");
+}
+
+static bool is_current(const struct http_pass *pass)
+{
+    return (pass->until_ms == 0 || sherd_clock_wall_ms_now() < pass->until_ms) &&
+           (!pass->sessions || http_session_is_open(pass));
+}
+
+static bool sign_in_by_session(struct http_request *r, const char *token)
+{
+    struct http_pass pass;
+
+    r->authorization.size = 0;
+    if (!http_sessions_find(r->server->shared->sessions, token, &pass, &r->authorization))
+        return refuse(r, "the session has ended, or belongs to another gateway");
+    if (r->authorization.has_failed) return http_fail_outcome(r, SHERD_NO_MEMORY);
+    if (!is_current(&pass)) return refuse(r, "the token has expired");
+    if (gateway_users_has_lapsed(r->server->gateway, &pass.login))
+        return doubt_users(r, "the session's user was revoked or rotated");
+    r->pass = pass;
+    return true;
+}
+
+const char *http_authorization(const struct http_request *r)
+{
+    return r->pass.sessions ? r->authorization.data
+                            : http_request_header(r, MHD_HTTP_HEADER_AUTHORIZATION);
 }
 
 /* Returns what follows the scheme and its spaces, or NULL if the header has another scheme. */
@@ -113,6 +171,8 @@ bool http_sign_in(struct http_request *r, void (*again)(struct http_request *r))
 
     const char *header = http_request_header(r, MHD_HTTP_HEADER_AUTHORIZATION);
     const char *token = after_scheme(header, "Bearer"), *basic = after_scheme(header, "Basic");
+    if (token && strncmp(token, HTTP_SESSION_PREFIX, strlen(HTTP_SESSION_PREFIX)) == 0)
+        return sign_in_by_session(r, token);
     if (token) return sign_in_by_token(r, token);
     if (basic) return sign_in_by_password(r, basic);
     return refuse(r, "the request needs 'Authorization: Bearer TOKEN'; see 'sherd user token'");
@@ -123,9 +183,8 @@ bool http_sign_in(struct http_request *r, void (*again)(struct http_request *r))
 static enum gateway_verdict judge(struct gateway *gateway, const struct http_pass *pass,
                                   enum sherd_role role, const char *ns, struct sherd_bytes key)
 {
-    if (pass->until_ms == 0 || sherd_clock_wall_ms_now() < pass->until_ms)
-        return gateway_users_check(gateway, &pass->login, role, ns, key);
-    gateway_users_note_refusal(gateway, "a token expired during its request");
+    if (is_current(pass)) return gateway_users_check(gateway, &pass->login, role, ns, key);
+    gateway_users_note_refusal(gateway, "a token or a session ended during its request");
     return GATEWAY_SIGN_IN;
 }
 

@@ -3,10 +3,10 @@
  * missed, as far as that still stands. */
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <sys/param.h>
 #include <time.h>
 
+#include "client/gateway/core/socket.h"
 #include "client/gateway/http/helper.h"
 #include "client/gateway/http/routes.h"
 
@@ -35,7 +35,6 @@ struct stream {
 };
 
 struct subscriber {
-    struct gateway_watcher hangup; /* the daemon does not watch a connection that waits */
     struct stream *stream;
 };
 
@@ -211,12 +210,10 @@ static void on_news(struct http_helper *h, bool has_ended)
     }
 }
 
-static void on_hangup(struct gateway_watcher *w, uint32_t events)
+static void on_hangup(void *context)
 {
-    struct stream *s = ((struct subscriber *)w)->stream;
+    struct stream *s = context;
 
-    (void)events;
-    gateway_loop_watch(s->helper.server->thread->loop, w, 0);
     atomic_store(&s->helper.must_stop, true);
 }
 
@@ -247,9 +244,9 @@ static void start_stream(struct http_request *r)
         http_fail_outcome(r, SHERD_NO_MEMORY);
         return;
     }
-    subscriber->hangup =
-        (struct gateway_watcher){.fd = http_request_socket(r), .on_events = on_hangup};
-    gateway_loop_watch(r->server->thread->loop, &subscriber->hangup, EPOLLRDHUP);
+    web_request_on_hangup(&r->web, on_hangup, s);
+    /* Heartbeats keep TCP from probing, and never fill the socket's buffer. */
+    gateway_socket_limit_stall(http_request_socket(r));
     http_request_wait(r);
 }
 
@@ -274,7 +271,7 @@ static void fini(struct http_request *r)
     struct stream *s = subscriber->stream;
 
     if (!s) return;
-    on_hangup(&subscriber->hangup, 0);
+    on_hangup(s);
     s->request = NULL;
     free_if_unused(s);
 }

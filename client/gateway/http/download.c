@@ -166,6 +166,13 @@ static void run(struct http_request *r)
     http_request_submit(r, &d->read, on_read);
 }
 
+static void keep_value(struct http_request *r)
+{
+    struct download *d = r->state;
+
+    if (d->large) sherd_get_renew(d->large);
+}
+
 static void fini(struct http_request *r)
 {
     struct download *d = r->state;
@@ -176,4 +183,4 @@ static void fini(struct http_request *r)
 }
 
 const struct http_handler http_get_value = {
-    .state_size = sizeof(struct download), .run = run, .fini = fini};
+    .state_size = sizeof(struct download), .run = run, .on_progress = keep_value, .fini = fini};

@@ -1,4 +1,5 @@
 /* The routes that read and write keys in JSON. Each makes a plan, and runs it as one job. */
+#include <sherd/async.h>
 #include <sherd/attributes.h>
 #include <stdlib.h>
 
@@ -16,6 +17,7 @@ struct operation {
     size_t failed_step;
     bool is_abandoned; /* at that step */
 
+    uint32_t ns; /* of the gateway, for a transaction that starts */
     bool has_id;
     struct gateway_buffer id; /* of an open transaction */
 };
@@ -138,6 +140,13 @@ static bool check_plan(struct http_request *r)
     return true;
 }
 
+static void review_jobs(void *context)
+{
+    const struct http_request *r = context;
+
+    gateway_jobs_review(r->server->thread->jobs);
+}
+
 static void submit(struct http_request *r, void (*reply)(struct http_request *r))
 {
     static const enum gateway_need needs[] = {
@@ -168,6 +177,10 @@ static void submit(struct http_request *r, void (*reply)(struct http_request *r)
     job->done = on_job_done;
     o->request = r;
     o->reply = reply;
+    if (r->has_written) {
+        job->sender = &r->web.sender;
+        if (!gateway_sender_check(job->sender)) web_request_on_hangup(&r->web, review_jobs, r);
+    }
     http_request_wait(r);
     gateway_jobs_submit(r->server->thread->jobs, job);
 }
@@ -255,8 +268,8 @@ static bool take_id(struct http_request *r, bool is_needed)
     json_object_del(r->json, name);
     if (!http_request_parameter(r, name, &o->id)) return false;
     return !o->has_id ||
-           http_transactions_is_owner(r->server->shared->transactions, http_view(&o->id),
-                                      &r->pass.login, &problem) ||
+           http_transactions_use(r->server->shared->transactions, http_view(&o->id), &r->pass.login,
+                                 &problem) ||
            http_fail_problem(r, &problem);
 }
 
@@ -319,16 +332,28 @@ static void cache_set(struct http_request *r)
         reply_success(r);
 }
 
-static void start(struct http_request *r)
+static void on_map(void *context, enum sherd_outcome outcome)
 {
+    struct http_request *r = context;
     char id[HTTP_TRANSACTION_ID_SIZE];
 
-    if (http_transactions_start(r->server->shared->transactions, gateway_now_ms(), &r->pass.login,
-                                id))
+    if (outcome != SHERD_OK)
+        http_fail_outcome(r, outcome);
+    else if (http_transactions_start(r->server->shared->transactions,
+                                     sherd_txn_timeout_ms(r->server->client), &r->pass.login, id))
         http_reply_json(r, MHD_HTTP_OK, json_pack("{ss}", "transaction_id", id));
     else
         http_fail(r, MHD_HTTP_SERVICE_UNAVAILABLE, "BUSY", "the limit for open transactions is %d",
                   HTTP_TRANSACTIONS_MAX);
+}
+
+/* To find the namespace brings the map up to date, and with it transaction_timeout. */
+static void start(struct http_request *r)
+{
+    struct operation *o = r->state;
+
+    http_request_await(
+        r, sherd_ns_find_submit(r->server->client, r->server->gateway->ns, &o->ns, on_map, r));
 }
 
 static bool take_transaction(struct http_request *r)

@@ -66,6 +66,13 @@ bool http_request_begin_transfer(struct http_request *r)
                      "the limit for transfers of large values is %d at once", HTTP_TRANSFERS_MAX);
 }
 
+bool http_request_check_client(struct http_request *r)
+{
+    return !gateway_sender_check(&r->web.sender) ||
+           http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
+                     "the client has ended its side of the connection; nothing changed");
+}
+
 void http_request_wait(struct http_request *r) { web_request_wait(&r->web); }
 
 void http_request_resume(struct http_request *r) { web_request_resume(&r->web); }
@@ -107,6 +114,7 @@ void http_request_fini(struct http_request *r)
 {
     if (r->state && r->handler->fini) r->handler->fini(r);
     if (r->is_transfer) atomic_fetch_sub(&r->server->shared->transfers, 1);
+    gateway_buffer_fini(&r->authorization);
     gateway_buffer_fini(&r->key);
     gateway_buffer_fini(&r->body);
     free(r->state);

@@ -2,7 +2,8 @@
  *
  * Each function of a handler either returns at once or calls http_request_wait(). A request that
  * waits is never ended, not even if its client has gone, so operations may point to it. The first
- * reply that is given counts: no further function of the handler is called then, except `fini`. */
+ * reply that is given counts: no further function of the handler is called then, except
+ * `on_progress` and `fini`. */
 #ifndef SHERD_CLIENT_GATEWAY_HTTP_REQUEST_H
 #define SHERD_CLIENT_GATEWAY_HTTP_REQUEST_H
 
@@ -23,6 +24,8 @@ struct http_handler {
     /* Takes a part of the body and returns true, or waits and is given the same part again. */
     bool (*receive)(struct http_request *r, struct sherd_bytes part);
     void (*run)(struct http_request *r); /* after the body; it must lead to a reply */
+    /* The client is taking the reply, though too slowly to need more. */
+    void (*on_progress)(struct http_request *r);
     void (*fini)(struct http_request *r);
 };
 
@@ -33,6 +36,7 @@ struct http_request {
     void *state; /* the handler's, zeroed at first */
 
     struct http_pass pass;
+    struct gateway_buffer authorization; /* that its session stands for */
     struct http_retry retry;
     bool is_head;
     struct sherd_bytes query;
@@ -71,6 +75,9 @@ void http_request_drop_body(struct http_request *r);
 
 /* Counts the request among the large transfers, until it ends. */
 bool http_request_begin_transfer(struct http_request *r);
+
+/* Call it before a write. Fails if the client has left, since it may have written again since. */
+bool http_request_check_client(struct http_request *r);
 
 /* Waits, if the call that returned `rc` has begun its work, and otherwise replies with an error. */
 void http_request_await(struct http_request *r, int rc);

@@ -23,7 +23,7 @@ extern const struct http_handler http_search; /* search/route.c */
 /* admin/pools.c */
 extern const struct http_handler http_get_pools, http_create_pool, http_set_pool, http_remove_pool;
 /* admin/session.c */
-extern const struct http_handler http_get_session;
+extern const struct http_handler http_get_session, http_open_session, http_end_session;
 /* admin/ns_changes.c */
 extern const struct http_handler http_create_namespace, http_set_namespace, http_drop_namespace;
 extern const struct http_handler http_get_buckets;

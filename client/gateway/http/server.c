@@ -6,6 +6,7 @@
 #include "client/gateway/http/helper.h"
 #include "client/gateway/http/http.h"
 #include "client/gateway/http/routes.h"
+#include "client/gateway/http/sessions.h"
 #include "client/gateway/http/transactions.h"
 
 /* Only the main thread starts and stops servers. */
@@ -25,9 +26,9 @@ static void route(struct web_request *web)
         http_route(r);
 }
 
-static bool has_signed_in(const struct web_request *web)
+static const struct gateway_login *login_of(const struct web_request *web)
 {
-    return ((const struct http_request *)web)->pass.login.name[0] != '\0';
+    return &((const struct http_request *)web)->pass.login;
 }
 
 static bool check_json_size(struct http_request *r, uint64_t size)
@@ -75,6 +76,13 @@ static void run(struct web_request *web)
     r->json = NULL;
 }
 
+static void tick(struct web_request *web, bool is_taking_reply)
+{
+    struct http_request *r = (struct http_request *)web;
+
+    if (is_taking_reply && r->state && r->handler->on_progress) r->handler->on_progress(r);
+}
+
 static void fini(struct web_request *web) { http_request_fini((struct http_request *)web); }
 
 /* The server */
@@ -100,11 +108,12 @@ static const struct web_service service = {
     .connection_bytes = 32 << 10,
     .body_max = 2 * (uint64_t)SHERD_LARGE_MAX,
     .route = route,
-    .has_signed_in = has_signed_in,
+    .login_of = login_of,
     .begin = begin,
     .receive = receive,
     .run = run,
     .fini = fini,
+    .tick = tick,
     .poll = poll_helpers,
     .expire = expire,
     .drain = drain,
@@ -115,7 +124,10 @@ static void stop(void *state)
     struct http_server *server = state;
 
     web_daemon_stop(&server->daemon);
-    if (--server_count == 0) http_transactions_free(shared.transactions);
+    if (--server_count == 0) {
+        http_transactions_free(shared.transactions);
+        http_sessions_free(shared.sessions);
+    }
     free(server);
 }
 
@@ -138,8 +150,9 @@ static void *start_server(struct gateway_thread *thread, bool is_encrypted)
     if (server_count++ == 0) {
         json_object_seed(0);
         shared.transactions = http_transactions_new(&gateway->counters);
+        shared.sessions = http_sessions_new();
     }
-    if (shared.transactions && web_daemon_start(&server->daemon)) return server;
+    if (shared.transactions && shared.sessions && web_daemon_start(&server->daemon)) return server;
     log_error("cannot start the HTTP server");
     stop(server);
     return NULL;

@@ -7,6 +7,7 @@
 /* What the servers of all threads share. */
 struct http_shared {
     struct http_transactions *transactions;
+    struct http_sessions *sessions;
     _Atomic unsigned transfers, streams; /* of large values, and of changes */
     _Atomic unsigned calls;              /* admin/call.h */
 };

@@ -7,11 +7,13 @@
 #include <string.h>
 
 #include "client/gateway/core/item.h"
+#include "client/gateway/core/loop.h"
 #include "client/gateway/web/syntax.h"
 
 struct transaction {
     char id[HTTP_TRANSACTION_ID_SIZE];
     struct gateway_login owner;
+    uint32_t idle_ms;
     uint64_t expires_ms;
     struct http_plan plan;
     size_t key_count, bytes;
@@ -21,7 +23,7 @@ struct transaction {
 struct http_transactions {
     pthread_mutex_t lock;
     struct gateway_counters *counters;
-    TAILQ_HEAD(, transaction) open; /* the oldest first */
+    TAILQ_HEAD(transaction_list, transaction) open; /* in the order of their expiry */
     size_t count;
 };
 
@@ -68,7 +70,27 @@ uint64_t http_transactions_expire(struct http_transactions *all, uint64_t now_ms
     return due_ms;
 }
 
-bool http_transactions_start(struct http_transactions *all, uint64_t now_ms,
+/* Only a change of the setting puts it anywhere but at the end. */
+static void insert(struct http_transactions *all, struct transaction *t)
+{
+    struct transaction *before = TAILQ_LAST(&all->open, transaction_list);
+
+    t->expires_ms = gateway_now_ms() + t->idle_ms;
+    while (before && before->expires_ms > t->expires_ms)
+        before = TAILQ_PREV(before, transaction_list, link);
+    if (before)
+        TAILQ_INSERT_AFTER(&all->open, before, t, link);
+    else
+        TAILQ_INSERT_HEAD(&all->open, t, link);
+}
+
+static void renew(struct http_transactions *all, struct transaction *t)
+{
+    TAILQ_REMOVE(&all->open, t, link);
+    insert(all, t);
+}
+
+bool http_transactions_start(struct http_transactions *all, uint32_t idle_ms,
                              const struct gateway_login *owner, char id[HTTP_TRANSACTION_ID_SIZE])
 {
     struct transaction *t = calloc(1, sizeof(*t));
@@ -78,12 +100,12 @@ bool http_transactions_start(struct http_transactions *all, uint64_t now_ms,
                    arc4random(), arc4random());
     memcpy(id, t->id, sizeof(t->id));
     t->owner = *owner;
-    t->expires_ms = now_ms + HTTP_TRANSACTION_MS;
+    t->idle_ms = idle_ms;
     pthread_mutex_lock(&all->lock);
 
     bool fits = all->count < HTTP_TRANSACTIONS_MAX;
     if (fits) {
-        TAILQ_INSERT_TAIL(&all->open, t, link);
+        insert(all, t);
         all->count++;
     }
     pthread_mutex_unlock(&all->lock);
@@ -94,8 +116,8 @@ bool http_transactions_start(struct http_transactions *all, uint64_t now_ms,
 static bool fail_as_unknown(struct http_problem *problem)
 {
     return http_problem_set(problem, SHERD_NOT_FOUND,
-                            "no such transaction is open in this gateway; one expires after %d s",
-                            HTTP_TRANSACTION_MS / 1000);
+                            "no such transaction is open in this gateway; one is rolled back when "
+                            "it has been idle for transaction_timeout");
 }
 
 static struct transaction *find(struct http_transactions *all, struct sherd_bytes id,
@@ -109,14 +131,16 @@ static struct transaction *find(struct http_transactions *all, struct sherd_byte
     return NULL;
 }
 
-bool http_transactions_is_owner(struct http_transactions *all, struct sherd_bytes id,
-                                const struct gateway_login *login, struct http_problem *problem)
+bool http_transactions_use(struct http_transactions *all, struct sherd_bytes id,
+                           const struct gateway_login *login, struct http_problem *problem)
 {
     pthread_mutex_lock(&all->lock);
 
-    const struct transaction *t = find(all, id, problem);
-    bool is_owner =
-        t && t->owner.changed_ms == login->changed_ms && strcmp(t->owner.name, login->name) == 0;
+    struct transaction *t = find(all, id, problem);
+    bool is_owner = t && gateway_now_ms() < t->expires_ms &&
+                    t->owner.changed_ms == login->changed_ms &&
+                    strcmp(t->owner.name, login->name) == 0;
+    if (is_owner) renew(all, t);
     pthread_mutex_unlock(&all->lock);
     return is_owner || fail_as_unknown(problem);
 }

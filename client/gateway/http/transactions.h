@@ -13,7 +13,6 @@
 
 enum {
     HTTP_TRANSACTIONS_MAX = 1024,
-    HTTP_TRANSACTION_MS = 60000, /* from its start */
     HTTP_TRANSACTION_ID_SIZE = 33,
 };
 
@@ -26,13 +25,15 @@ void http_transactions_free(struct http_transactions *all);
 /* Drops those whose time is over. Returns when the next one's is, or UINT64_MAX. */
 uint64_t http_transactions_expire(struct http_transactions *all, uint64_t now_ms);
 
-/* Returns false if too many are open, or there is no memory. */
-bool http_transactions_start(struct http_transactions *all, uint64_t now_ms,
+/* It ends once its owner has not used it for `idle_ms`. Returns false if too many are open, or
+ * there is no memory. */
+bool http_transactions_start(struct http_transactions *all, uint32_t idle_ms,
                              const struct gateway_login *owner, char id[HTTP_TRANSACTION_ID_SIZE]);
 
-/* The transaction of another login counts as one that is not open. */
-bool http_transactions_is_owner(struct http_transactions *all, struct sherd_bytes id,
-                                const struct gateway_login *login, struct http_problem *problem);
+/* Each request calls this first. The transaction of another login counts as one that is not open.
+ */
+bool http_transactions_use(struct http_transactions *all, struct sherd_bytes id,
+                           const struct gateway_login *login, struct http_problem *problem);
 
 /* Adds a PUT, or the CHECK for what was read, and may take over the step's bytes. CONFLICT: the key
  * was read before, and has changed since. */

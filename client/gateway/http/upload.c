@@ -182,7 +182,8 @@ static void on_op_done(struct sherd_op *op)
 {
     if (op->kind == SHERD_OP_REMOVE && op->outcome == SHERD_LOST && !op->use_expect) {
         op->kind = SHERD_OP_DELETE; /* only this deletes a value that is lost */
-        http_request_submit(op->context, op, on_op_done);
+        if (http_request_check_client(op->context))
+            http_request_submit(op->context, op, on_op_done);
         return;
     }
     on_written(op->context, op->outcome);
@@ -191,7 +192,20 @@ static void on_op_done(struct sherd_op *op)
 /* A body can take minutes, during which the user may be revoked. */
 static bool may_still_write(struct http_request *r)
 {
-    return http_check_key(r, SHERD_ROLE_WRITER, http_view(&r->key));
+    return http_check_key(r, SHERD_ROLE_WRITER, http_view(&r->key)) && http_request_check_client(r);
+}
+
+/* The client may write the key again, and this write must not replace that one. */
+static void withdraw(void *context)
+{
+    struct http_request *r = context;
+    struct upload *u = r->state;
+
+    sherd_withdraw(r->server->client, &u->write);
+    if (!u->large || r->web.status != 0) return;
+    sherd_put_abandon(u->large);
+    u->large = nullptr;
+    http_fail_outcome(r, SHERD_UNCERTAIN);
 }
 
 static void on_part_taken(void *context, enum sherd_outcome outcome)
@@ -235,6 +249,7 @@ static void run(struct http_request *r)
     struct upload *u = r->state;
 
     u->is_complete = true;
+    web_request_on_hangup(&r->web, withdraw, r);
     if (u->large) {
         send_part(r);
         return;

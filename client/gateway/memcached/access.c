@@ -49,8 +49,8 @@ static bool take_name(const struct memcached_request *r, struct sherd_bytes *res
             (actor.size == name->size && memcmp(actor.data, name->data, actor.size) == 0));
 }
 
-static bool sign_in(struct gateway_connection *c, struct gateway_identity *identity,
-                    struct memcached_request *r)
+static bool sign_in(struct gateway_sign_ins *sign_ins, struct gateway_connection *c,
+                    struct gateway_identity *identity, struct memcached_request *r)
 {
     struct sherd_bytes name, password = r->value;
 
@@ -61,11 +61,12 @@ static bool sign_in(struct gateway_connection *c, struct gateway_identity *ident
         return true;
     }
 
-    enum gateway_sign_in result =
-        gateway_identity_sign_in(gateway_connection_state(c), c, identity, name, password);
+    enum gateway_sign_in result = gateway_identity_sign_in(sign_ins, c, identity, name, password);
     r->command = MEMCACHED_SIGN_IN;
     r->is_silent = false;
     if (result == GATEWAY_SIGN_IN_WRONG) memcached_access_turn_away(r, "authentication failure");
+    if (result == GATEWAY_SIGN_IN_UNAVAILABLE)
+        memcached_refuse(r, MEMCACHED_SERVER_ERROR, GATEWAY_USERS_UNAVAILABLE);
     return result != GATEWAY_SIGN_IN_WAITS;
 }
 
@@ -113,12 +114,12 @@ static enum gateway_verdict check(struct gateway *gateway, const struct gateway_
 static bool is_sign_in(const struct gateway_identity *identity, const struct memcached_request *r)
 {
     return r->command == MEMCACHED_SIGN_IN ||
-           (r->dialect == MEMCACHED_TEXT && r->command == MEMCACHED_SET && !r->has_cas &&
-            !gateway_identity_has_login(identity));
+           (r->dialect == MEMCACHED_TEXT && memcached_is_plain_set(r) &&
+            r->refusal == MEMCACHED_OK && !gateway_identity_has_login(identity));
 }
 
-bool memcached_access_apply(struct gateway_connection *c, struct gateway_identity *identity,
-                            struct memcached_request *r)
+bool memcached_access_apply(struct gateway_sign_ins *sign_ins, struct gateway_connection *c,
+                            struct gateway_identity *identity, struct memcached_request *r)
 {
     struct gateway *gateway = gateway_loop_gateway(gateway_connection_thread(c)->loop);
 
@@ -127,7 +128,7 @@ bool memcached_access_apply(struct gateway_connection *c, struct gateway_identit
             memcached_refuse(r, MEMCACHED_UNKNOWN_COMMAND, NULL);
         return true;
     }
-    if (is_sign_in(identity, r)) return sign_in(c, identity, r);
+    if (is_sign_in(identity, r)) return sign_in(sign_ins, c, identity, r);
     switch (check(gateway, &identity->login, r)) {
     case GATEWAY_ALLOWED:
         r->is_read_only =

@@ -1,6 +1,7 @@
 /* Connects the parser, the storage commands and the replies to a connection. */
 #include "client/gateway/memcached/memcached.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/base/log.h"
@@ -8,6 +9,7 @@
 #include "client/gateway/core/databases.h"
 #include "client/gateway/core/flush.h"
 #include "client/gateway/memcached/access.h"
+#include "client/gateway/memcached/eraser.h"
 #include "client/gateway/memcached/parser.h"
 #include "client/gateway/memcached/stats.h"
 #include "client/gateway/memcached/storage.h"
@@ -20,6 +22,12 @@ struct call {
     bool is_done;
     struct call *next; /* among the retrievals of its session */
     char value[];
+};
+
+/* What the connections of one thread share. */
+struct shared {
+    struct gateway_sign_ins *sign_ins;
+    struct memcached_eraser *eraser;
 };
 
 struct session {
@@ -113,24 +121,27 @@ static void on_flushed(void *context, enum sherd_outcome outcome)
         fail_call(call, MEMCACHED_SERVER_ERROR, gateway_outcome_text(outcome));
 }
 
-static void start_flush(struct gateway_thread *thread, struct call *call)
+static void start_flush(struct call *call)
 {
     if (call->operation.request.exptime > 0)
         fail_call(call, MEMCACHED_CLIENT_ERROR, "flush_all with a delay is not supported");
-    else if (!gateway_flush(thread, 0, on_flushed, call))
+    else if (!gateway_flush(call->reply->connection, 0, on_flushed, call))
         on_flushed(call, SHERD_NO_MEMORY);
 }
 
 static void on_job_done(struct gateway_job *job, enum sherd_outcome outcome)
 {
     struct call *call = (struct call *)job;
+    struct memcached_operation *o = &call->operation;
+    const struct shared *shared = gateway_connection_state(call->reply->connection);
 
-    call->outcome = outcome;
-    memcached_storage_finish(&call->operation, outcome);
-    if (outcome == SHERD_FULL)
-        call->operation.result.reason = gateway_write_text(
+    if (memcached_is_plain_set(&o->request)) memcached_eraser_add(shared->eraser, &o->key, outcome);
+    memcached_storage_finish(o, outcome);
+    call->outcome = o->failure;
+    if (o->failure == SHERD_FULL)
+        o->result.reason = gateway_write_text(
             gateway_loop_client(gateway_connection_thread(call->reply->connection)->loop),
-            call->operation.key.ns, outcome);
+            o->key.ns, o->failure);
     end_call(call);
 }
 
@@ -139,6 +150,7 @@ static void start_job(struct gateway_thread *thread, struct call *call)
     struct memcached_operation *o = &call->operation;
 
     memcached_storage_prepare(o);
+    o->job.sender = gateway_connection_sender(call->reply->connection);
     o->job.done = on_job_done;
     if (gateway_database_is_marked(o->key.key))
         fail_call(call, MEMCACHED_CLIENT_ERROR, "the key belongs to a Redis database other than 0");
@@ -152,7 +164,7 @@ static void start(struct gateway_thread *thread, struct call *call)
 
     switch (r->command) {
     case MEMCACHED_REFUSE: fail_call(call, r->refusal, r->reason); break;
-    case MEMCACHED_FLUSH: start_flush(thread, call); break;
+    case MEMCACHED_FLUSH: start_flush(call); break;
     case MEMCACHED_STATS:
         memcached_stats_report(gateway_loop_gateway(thread->loop), r, &call->operation.result);
         end_call(call);
@@ -193,6 +205,7 @@ static enum memcached_dialect dialect_of(const struct session *s)
 static size_t feed(struct gateway_connection *c, struct sherd_bytes input)
 {
     struct session *s = gateway_connection_session(c);
+    const struct shared *shared = gateway_connection_state(c);
     struct memcached_request r;
     size_t size = memcached_parse(&s->parser, input, &r);
     const char *limit =
@@ -203,7 +216,7 @@ static size_t feed(struct gateway_connection *c, struct sherd_bytes input)
         r = (struct memcached_request){.dialect = dialect_of(s), .closes = true};
         memcached_access_turn_away(&r, limit);
         size = input.size;
-    } else if (size == 0 || !memcached_access_apply(c, &s->identity, &r)) {
+    } else if (size == 0 || !memcached_access_apply(shared->sign_ins, c, &s->identity, &r)) {
         return 0;
     }
     if (r.command == MEMCACHED_FLUSH || r.command == MEMCACHED_STATS) { /* these run alone */
@@ -224,23 +237,44 @@ static void refuse(struct gateway_connection *c, struct gateway_buffer *out, con
     memcached_write_reply(&r, &result, out);
 }
 
+static const struct gateway_login *login_of(struct gateway_connection *c)
+{
+    const struct session *s = gateway_connection_session(c);
+
+    return &s->identity.login;
+}
+
 static void accept_client(struct gateway_thread *thread, void *state, int fd)
 {
-    static const struct gateway_stream stream = {
-        .session_size = sizeof(struct session), .feed = feed, .refuse = refuse};
+    static const struct gateway_stream stream = {.session_size = sizeof(struct session),
+                                                 .feed = feed,
+                                                 .login_of = login_of,
+                                                 .refuse = refuse};
 
     gateway_connection_open(thread, &stream, state, fd);
 }
 
-static void *start_thread(struct gateway_thread *thread)
+static void stop_thread(void *state)
 {
-    struct gateway_sign_ins *sign_ins = gateway_sign_ins_new(thread->loop);
+    struct shared *shared = state;
 
-    if (!sign_ins) log_error("there is no memory for the memcached protocol");
-    return sign_ins;
+    if (!shared) return;
+    gateway_sign_ins_free(shared->sign_ins);
+    memcached_eraser_free(shared->eraser);
+    free(shared);
 }
 
-static void stop_thread(void *state) { gateway_sign_ins_free(state); }
+static void *start_thread(struct gateway_thread *thread)
+{
+    struct shared *shared = calloc(1, sizeof(*shared));
+
+    if (shared) shared->sign_ins = gateway_sign_ins_new(thread->loop);
+    if (shared && shared->sign_ins) shared->eraser = memcached_eraser_new(thread);
+    if (shared && shared->eraser) return shared;
+    log_error("there is no memory for the memcached protocol");
+    stop_thread(shared);
+    return nullptr;
+}
 
 const struct gateway_protocol memcached_protocol = {
     .name = "memcached",

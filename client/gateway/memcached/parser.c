@@ -25,14 +25,15 @@ static size_t take_key(struct memcached_parser *p, struct sherd_bytes input,
     return size;
 }
 
-/* A client that asked for no reply cannot learn that its set was refused. The old value is deleted,
- * so that it is not taken for the new one. */
-static void refuse_large_value(struct memcached_request *r)
+static void refuse_value(struct memcached_request *r, enum memcached_status status,
+                         const char *reason)
 {
-    if (r->command == MEMCACHED_SET && r->is_silent && !r->has_cas)
-        r->command = MEMCACHED_DELETE;
-    else
-        memcached_refuse(r, MEMCACHED_TOO_LARGE, NULL);
+    if (memcached_is_plain_set(r)) {
+        r->refusal = status;
+        r->reason = reason;
+    } else {
+        memcached_refuse(r, status, reason);
+    }
 }
 
 /* Takes the value that follows a request of `size` bytes, and returns the size of both. */
@@ -41,8 +42,8 @@ static size_t take_value(struct memcached_parser *p, struct sherd_bytes input, s
 {
     size_t trailer = p->is_binary ? 0 : 2;
 
-    if (r->value.size > SHERD_VALUE_MAX) refuse_large_value(r);
-    if (!memcached_takes_value(r->command)) {
+    if (r->value.size > SHERD_VALUE_MAX) refuse_value(r, MEMCACHED_TOO_LARGE, NULL);
+    if (!memcached_takes_value(r->command) || r->refusal != MEMCACHED_OK) {
         p->to_skip = r->value.size + trailer;
         r->value.size = 0;
         return size;
@@ -51,7 +52,7 @@ static size_t take_value(struct memcached_parser *p, struct sherd_bytes input, s
     if (input.size < p->needed) return 0;
     r->value.data = (const char *)input.data + size;
     if (memcmp((const char *)r->value.data + r->value.size, "\r\n", trailer) != 0)
-        memcached_refuse(r, MEMCACHED_CLIENT_ERROR, "bad data chunk");
+        refuse_value(r, MEMCACHED_CLIENT_ERROR, "bad data chunk");
     return p->needed;
 }
 

@@ -68,11 +68,11 @@ struct memcached_key {
 struct memcached_request {
     enum memcached_dialect dialect;
     enum memcached_command command;
-    const char *reason; /* of the refusal; a constant */
-    enum memcached_status refusal;
-    bool closes;    /* the connection, after the reply */
-    bool is_silent; /* noreply: not even an error is sent */
-    bool is_quiet;  /* the expected reply is left out */
+    const char *reason;            /* of the refusal; a constant */
+    enum memcached_status refusal; /* a plain set may have one too, and then deletes the key */
+    bool closes;                   /* the connection, after the reply */
+    bool is_silent;                /* noreply: not even an error is sent */
+    bool is_quiet;                 /* the expected reply is left out */
 
     struct memcached_key key;
     struct sherd_bytes value;
@@ -129,6 +129,12 @@ static inline void memcached_refuse(struct memcached_request *r, enum memcached_
 static inline bool memcached_is_store(enum memcached_command command)
 {
     return command >= MEMCACHED_SET && command <= MEMCACHED_PREPEND;
+}
+
+/* A client takes such a set for the end of the old value, so that goes even if the set fails. */
+static inline bool memcached_is_plain_set(const struct memcached_request *r)
+{
+    return r->command == MEMCACHED_SET && !r->has_cas;
 }
 
 static inline bool memcached_takes_value(enum memcached_command command)

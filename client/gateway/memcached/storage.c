@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "client/gateway/core/jobs.h"
+#include "client/gateway/memcached/eraser.h"
 #include "client/gateway/memcached/words.h"
 
 #define ATTRIBUTE_STALE "memcached-stale"
@@ -180,10 +181,7 @@ static enum memcached_status run_store(struct memcached_operation *o, struct gat
     }
     if (r->command != MEMCACHED_SET && item->exists == (r->command == MEMCACHED_ADD))
         return MEMCACHED_NOT_STORED;
-    if (o->key.need == GATEWAY_NEED_NOTHING && r->is_silent && r->value.size > item->value_max)
-        gateway_item_delete(item); /* as the parser arranges for values above SHERD_VALUE_MAX */
-    else
-        set_value(o, 0, expiry_of(o, r->exptime));
+    set_value(o, 0, expiry_of(o, r->exptime));
     return MEMCACHED_OK;
 }
 
@@ -270,6 +268,7 @@ static bool run(struct gateway_job *job)
 
     gateway_buffer_fini(&result->value);
     *result = (struct memcached_result){0};
+    if (o->request.refusal != MEMCACHED_OK) return memcached_eraser_run(job);
     if (o->request.wants_cas) result->cas = gateway_version_token(item->version);
     switch (o->request.command) {
     case MEMCACHED_GET: result->status = run_get(o, item); break;
@@ -290,10 +289,31 @@ static enum gateway_need need_of(const struct memcached_request *r)
     case MEMCACHED_ADD:
     case MEMCACHED_REPLACE:
     case MEMCACHED_DELETE:
-        if (r->command == MEMCACHED_SET && !r->has_cas) return GATEWAY_NEED_NOTHING;
+        if (memcached_is_plain_set(r) && r->refusal == MEMCACHED_OK) return GATEWAY_NEED_NOTHING;
         return r->invalidates ? GATEWAY_NEED_VALUE : GATEWAY_NEED_META;
     default: return GATEWAY_NEED_VALUE;
     }
+}
+
+static void refuse_for(struct memcached_request *r, enum sherd_outcome outcome)
+{
+    r->refusal = outcome == SHERD_TOO_BIG ? MEMCACHED_TOO_LARGE : MEMCACHED_SERVER_ERROR;
+    r->reason = outcome == SHERD_TOO_BIG ? NULL : gateway_outcome_text(outcome);
+}
+
+/* A set that the cluster has refused becomes a delete. With a look first, that is conditional, and
+ * so works on full nodes too. */
+static bool recover(struct gateway_job *job, enum sherd_outcome outcome)
+{
+    struct memcached_operation *o = (struct memcached_operation *)job;
+
+    if (o->request.refusal != MEMCACHED_OK ||
+        (outcome != SHERD_TOO_BIG && outcome != SHERD_FULL && outcome != SHERD_NO_CREDIT))
+        return false;
+    refuse_for(&o->request, outcome);
+    o->failure = outcome;
+    o->key.need = GATEWAY_NEED_META;
+    return true;
 }
 
 void memcached_storage_prepare(struct memcached_operation *o)
@@ -306,16 +326,21 @@ void memcached_storage_prepare(struct memcached_operation *o)
     o->job.key_count = 1;
     o->job.needs_version = r->has_cas || r->wants_cas;
     o->job.may_be_stale = r->command == MEMCACHED_GET && !r->has_exptime;
+    o->job.only_adds = memcached_is_arithmetic(r->command) || r->command == MEMCACHED_APPEND ||
+                       r->command == MEMCACHED_PREPEND;
     o->job.run = run;
+    if (memcached_is_plain_set(r)) o->job.recover = recover;
 }
 
 void memcached_storage_finish(struct memcached_operation *o, enum sherd_outcome outcome)
 {
-    if (outcome == SHERD_TOO_BIG) {
-        o->result.status = MEMCACHED_TOO_LARGE;
-        o->result.reason = NULL;
-    } else if (outcome != SHERD_OK) {
-        o->result.status = fail(o, gateway_outcome_text(outcome));
+    if (outcome != SHERD_OK && o->request.refusal == MEMCACHED_OK) {
+        refuse_for(&o->request, outcome);
+        o->failure = outcome;
+    }
+    if (o->request.refusal != MEMCACHED_OK) {
+        o->result.status = o->request.refusal;
+        o->result.reason = o->request.reason;
     } else if (o->request.wants_cas && o->job.has_changed) {
         o->result.cas = gateway_version_token(o->key.item->version);
     }

@@ -16,6 +16,7 @@ struct memcached_operation {
     struct gateway_key key;
     struct memcached_request request;
     struct memcached_result result;
+    enum sherd_outcome failure; /* for which the request was refused, if the cluster did that */
     char attributes[MEMCACHED_ATTRIBUTES_SIZE]; /* of a new value */
 };
 

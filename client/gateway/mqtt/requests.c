@@ -196,20 +196,23 @@ static const char *sign_in(struct mqtt_request *r)
     return "the name or the password is wrong";
 }
 
-static const char *check_access(struct mqtt_request *r)
+static struct mqtt_reply check_access(struct mqtt_request *r)
 {
+    struct gateway *gateway = gateway_of(r);
     const struct mqtt_message *m = &r->message;
     enum sherd_role role = m->verb == MQTT_GET ? SHERD_ROLE_READER : SHERD_ROLE_WRITER;
     const char *fault = sign_in(r);
 
-    if (fault) {
-        gateway_users_note_refusal(gateway_of(r), fault);
-        return fault;
-    }
-    if (gateway_users_check(gateway_of(r), &r->login, role, m->ns, mqtt_text(m->key)) ==
-        GATEWAY_ALLOWED)
-        return NULL;
-    return "the user lacks the role for this namespace or key";
+    if (fault == jwt_unknown_key && !gateway_tokens_are_current(gateway->tokens))
+        return (struct mqtt_reply){.outcome = SHERD_NO_CLUSTER, .text = GATEWAY_KEYS_UNAVAILABLE};
+    if (fault && !gateway_users_are_current(gateway->users))
+        return (struct mqtt_reply){.outcome = SHERD_NO_CLUSTER, .text = GATEWAY_USERS_UNAVAILABLE};
+    if (fault)
+        gateway_users_note_refusal(gateway, fault);
+    else if (gateway_users_check(gateway, &r->login, role, m->ns, mqtt_text(m->key)) !=
+             GATEWAY_ALLOWED)
+        fault = "the user lacks the role for this namespace or key";
+    return (struct mqtt_reply){.outcome = fault ? SHERD_DENIED : SHERD_OK, .text = fault};
 }
 
 /* Order */
@@ -235,10 +238,10 @@ static void start(struct mqtt_request *r)
         return;
     }
 
-    const char *fault = check_access(r);
+    struct mqtt_reply refusal = check_access(r);
 
-    if (fault)
-        fail(r, SHERD_DENIED, fault);
+    if (refusal.outcome != SHERD_OK)
+        finish(r, &refusal);
     else if (sherd_ns_find_submit(gateway_loop_client(r->all->loop), r->message.ns, &r->ns,
                                   on_namespace_found, r) < 0)
         fail(r, SHERD_NO_MEMORY, NULL);

@@ -64,6 +64,8 @@ static bool sign_in(struct redis_call *call, struct sherd_bytes user, struct she
                                                            identity, user, password);
     call->must_wait = result == GATEWAY_SIGN_IN_WAITS;
     if (result == GATEWAY_SIGN_IN_WRONG) return refuse_password(call);
+    if (result == GATEWAY_SIGN_IN_UNAVAILABLE) /* as Redis says while it starts; clients retry */
+        redis_write_error(call->out, "LOADING " GATEWAY_USERS_UNAVAILABLE);
     /* The new user may have no right to learn whether the watched keys change. */
     if (strcmp(before.name, identity->login.name) != 0) redis_multi_spoil_watches(call->connection);
     return result == GATEWAY_SIGN_IN_DONE;

@@ -17,6 +17,7 @@
 #define REDIS_ERROR_FLOAT      "ERR value is not a valid float"
 #define REDIS_ERROR_MEMORY     "ERR the gateway is out of memory"
 #define REDIS_ERROR_REPLY_SIZE "ERR reply too large: the limit is 128 MiB; nothing changed"
+#define REDIS_ERROR_PATTERN    "ERR pattern too costly: the limit is 16 million comparisons"
 #define REDIS_ERROR_TYPE       "WRONGTYPE Operation against a key holding the wrong kind of value"
 
 /* The version of Redis that the gateway behaves as. Clients choose their commands by it. */
@@ -77,6 +78,8 @@ enum {
     REDIS_ANY_USER = 1 << 6,  /* users of the namespace: it shows no key, or only their own */
     REDIS_ALL_KEYS = 1 << 7,  /* those of them who have no prefix */
     REDIS_MAY_SPLIT = 1 << 8, /* see `may_split` of struct gateway_job */
+    REDIS_ONLY_ADDS = 1 << 9, /* see `only_adds` there */
+    REDIS_COSTLY = 1 << 10,   /* it can take long, so its connection runs nothing else behind it */
 };
 
 /* A table of commands ends with an entry that has no name. */

@@ -239,12 +239,16 @@ static bool parse_scan_options(struct redis_call *call, const struct sherd_bytes
 static void scan_fields(struct redis_call *call, struct redis_hash *hash)
 {
     const struct sherd_bytes *pattern = NULL;
-    size_t count = 0;
+    size_t count = 0, steps = REDIS_MATCH_STEPS;
 
     if (hash->length != 0 && !parse_scan_options(call, &pattern)) return;
     for (size_t i = 0; i < hash->length; i++)
-        if (!pattern || redis_matches(*pattern, hash->fields[i].name))
+        if (!pattern || redis_matches(*pattern, hash->fields[i].name, &steps))
             hash->fields[count++] = hash->fields[i];
+    if (steps == 0) {
+        redis_write_error(call->out, REDIS_ERROR_PATTERN);
+        return;
+    }
     redis_write_array(call->out, 2);
     redis_write_text(call->out, "0");
     redis_write_array(call->out, 2 * count);
@@ -324,8 +328,8 @@ const struct redis_command redis_hash_commands[] = {
     HASH_COMMAND("hmset", hset, -4, REDIS_WRITES),
     HASH_COMMAND("hsetnx", hsetnx, 4, REDIS_WRITES),
     HASH_COMMAND("hdel", hdel, -3, REDIS_WRITES),
-    HASH_COMMAND("hincrby", hincrby, 4, REDIS_WRITES),
-    HASH_COMMAND("hincrbyfloat", hincrbyfloat, 4, REDIS_WRITES),
+    HASH_COMMAND("hincrby", hincrby, 4, REDIS_WRITES | REDIS_ONLY_ADDS),
+    HASH_COMMAND("hincrbyfloat", hincrbyfloat, 4, REDIS_WRITES | REDIS_ONLY_ADDS),
     HASH_COMMAND("hget", hget, 3, 0),
     HASH_COMMAND("hmget", hget, -3, 0),
     HASH_COMMAND("hexists", hexists, 3, 0),
@@ -334,7 +338,7 @@ const struct redis_command redis_hash_commands[] = {
     HASH_COMMAND("hgetall", hgetall, 2, 0),
     HASH_COMMAND("hkeys", hkeys_or_hvals, 2, 0),
     HASH_COMMAND("hvals", hkeys_or_hvals, 2, 0),
-    HASH_COMMAND("hscan", hscan, -3, 0),
-    HASH_COMMAND("hrandfield", hrandfield, -2, 0),
+    HASH_COMMAND("hscan", hscan, -3, REDIS_COSTLY),
+    HASH_COMMAND("hrandfield", hrandfield, -2, REDIS_COSTLY),
     {0},
 };

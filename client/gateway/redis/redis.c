@@ -93,7 +93,8 @@ static void submit(struct redis_call *call)
         request->job.may_be_stale = may_be_stale(call);
         redis_request_submit(request);
     }
-    if (call->command->flags & REDIS_SCRIPT) gateway_connection_pause(call->connection);
+    if (call->command->flags & (REDIS_SCRIPT | REDIS_COSTLY))
+        gateway_connection_pause(call->connection);
 }
 
 /* Returns false if the command must wait, and is to be fed again. */
@@ -196,11 +197,19 @@ static void refuse(struct gateway_connection *connection, struct gateway_buffer 
     redis_write_error(&(struct redis_writer){.bytes = out}, "ERR %s", why);
 }
 
+static const struct gateway_login *login_of(struct gateway_connection *connection)
+{
+    const struct redis_session *session = gateway_connection_session(connection);
+
+    return &session->identity.login;
+}
+
 static void accept_connection(struct gateway_thread *thread, void *state, int fd)
 {
     static const struct gateway_stream stream = {.session_size = sizeof(struct redis_session),
                                                  .feed = feed,
                                                  .close = redis_multi_reset,
+                                                 .login_of = login_of,
                                                  .refuse = refuse};
 
     gateway_connection_open(thread, &stream, state, fd);

@@ -25,7 +25,7 @@ static enum sherd_outcome outcome_of(const struct gateway_buffer *bytes)
     if (begins_with(bytes, "-NOAUTH ") || begins_with(bytes, "-NOPERM ") ||
         begins_with(bytes, "-WRONGPASS "))
         return SHERD_DENIED;
-    return SHERD_BAD_ARGUMENT;
+    return begins_with(bytes, "-LOADING ") ? SHERD_NO_CLUSTER : SHERD_BAD_ARGUMENT;
 }
 
 void redis_reply_end(struct gateway_reply *reply, enum sherd_outcome outcome)
@@ -138,6 +138,8 @@ struct redis_request *redis_request_new(struct gateway_connection *connection,
     request->job.key_count = plan->key_count;
     request->job.may_abandon = (command->flags & REDIS_SCRIPT) != 0;
     request->job.may_split = (command->flags & REDIS_MAY_SPLIT) != 0;
+    request->job.sender = gateway_connection_sender(connection);
+    request->job.only_adds = (command->flags & REDIS_ONLY_ADDS) != 0;
     request->job.run = run;
     request->job.done = done;
     return request;

@@ -38,7 +38,8 @@ struct walk {
     unsigned database;
     struct sherd_scanner *scanner;
     struct sherd_scan_page page;
-    size_t next; /* in the page */
+    size_t next;  /* in the page */
+    size_t steps; /* that are left for matching its keys */
     struct gateway_buffer found;
     struct redis_writer writer; /* of `found` */
     size_t count;
@@ -71,6 +72,8 @@ static void finish(struct walk *w, enum sherd_outcome outcome)
 
     if (outcome != SHERD_OK || w->found.has_failed)
         redis_write_failure(&out, outcome != SHERD_OK ? outcome : SHERD_NO_MEMORY);
+    else if (w->steps == 0)
+        redis_write_error(&out, REDIS_ERROR_PATTERN);
     else if (w->writer.is_too_large)
         redis_write_error(&out, REDIS_ERROR_REPLY_SIZE);
     else
@@ -105,6 +108,7 @@ static void on_page(void *context, enum sherd_outcome outcome);
 static void ask_for_page(struct walk *w)
 {
     w->next = 0;
+    w->steps = REDIS_MATCH_STEPS;
     if (sherd_scan_submit(w->scanner, w->query.page_keys, &w->page, on_page, w) < 0)
         finish(w, SHERD_NO_MEMORY);
 }
@@ -115,7 +119,8 @@ static void go_through_page(struct walk *w)
         struct sherd_bytes key = w->page.keys[w->next++].key;
 
         if (w->database == 0 && gateway_database_is_marked(key)) continue;
-        if (w->query.pattern.data && !redis_matches(w->query.pattern, name_of(w, key))) continue;
+        if (w->query.pattern.data && !redis_matches(w->query.pattern, name_of(w, key), &w->steps))
+            continue;
         if (w->query.type.data) {
             w->key = (struct gateway_key){.key = key, .need = GATEWAY_NEED_VALUE};
             gateway_jobs_submit(gateway_connection_thread(w->reply->connection)->jobs, &w->job);
@@ -123,7 +128,7 @@ static void go_through_page(struct walk *w)
         }
         take(w, key);
     }
-    if (w->page.position == 0 || w->query.kind == SCAN || w->writer.is_too_large)
+    if (w->page.position == 0 || w->query.kind == SCAN || w->writer.is_too_large || w->steps == 0)
         finish(w, SHERD_OK);
     else
         ask_for_page(w);
@@ -301,7 +306,7 @@ static void flush(struct redis_call *call, int database)
     }
 
     struct gateway_reply *reply = redis_reply_new(call->connection, call->command, 0);
-    if (reply && !gateway_flush(call->thread->gateway, database, on_flushed, reply))
+    if (reply && !gateway_flush(call->connection, database, on_flushed, reply))
         on_flushed(reply, SHERD_NO_MEMORY);
 }
 

@@ -89,11 +89,11 @@ static void command_docs(struct redis_call *call) { redis_write_map(call->out, 0
 
 /* CONFIG GET */
 
-static bool is_asked_for(const struct redis_call *call, const char *name)
+static bool is_asked_for(const struct redis_call *call, const char *name, size_t *steps)
 {
     for (size_t i = 2; i < call->count; i++)
         if (redis_is_word(call->args[i], name) ||
-            redis_matches(call->args[i], (struct sherd_bytes){name, strlen(name)}))
+            redis_matches(call->args[i], (struct sherd_bytes){name, strlen(name)}, steps))
             return true;
     return false;
 }
@@ -112,14 +112,21 @@ static void config_get(struct redis_call *call)
         {"save",               .text = ""                                    },
         {"timeout",            .number = 0                                   },
     };
-    const size_t setting_count = sizeof(settings) / sizeof(settings[0]);
-    size_t count = 0;
+    constexpr size_t setting_count = sizeof(settings) / sizeof(settings[0]);
+    size_t count = 0, steps = REDIS_MATCH_STEPS;
+    bool is_wanted[setting_count];
 
-    for (size_t i = 0; i < setting_count; i++)
-        count += is_asked_for(call, settings[i].name);
+    for (size_t i = 0; i < setting_count; i++) {
+        is_wanted[i] = is_asked_for(call, settings[i].name, &steps);
+        count += is_wanted[i];
+    }
+    if (steps == 0) {
+        redis_write_error(call->out, REDIS_ERROR_PATTERN);
+        return;
+    }
     redis_write_map(call->out, count);
     for (size_t i = 0; i < setting_count; i++) {
-        if (!is_asked_for(call, settings[i].name)) continue;
+        if (!is_wanted[i]) continue;
         redis_write_text(call->out, settings[i].name);
         if (settings[i].text)
             redis_write_text(call->out, settings[i].text);

@@ -92,26 +92,29 @@ static bool element_matches(struct sherd_bytes pattern, size_t *at, unsigned cha
     return element == c;
 }
 
-bool redis_matches(struct sherd_bytes pattern, struct sherd_bytes text)
+bool redis_matches(struct sherd_bytes pattern, struct sherd_bytes text, size_t *steps)
 {
     const unsigned char *p = pattern.data, *t = text.data;
     size_t at = 0, behind_star = 0, star_end = 0;
 
     /* After a mismatch only the latest star needs to take one more byte. */
-    for (size_t i = 0; i < text.size;) {
-        if (at < pattern.size && p[at] == '*') {
+    for (size_t i = 0; *steps != 0;) {
+        size_t from = at;
+        bool is_star = at < pattern.size && p[at] == '*';
+
+        if (is_star) {
             behind_star = ++at;
             star_end = i;
-        } else if (at < pattern.size && element_matches(pattern, &at, t[i])) {
-            i++;
-        } else if (behind_star != 0) {
-            at = behind_star;
-            i = ++star_end;
-        } else {
-            return false;
         }
+        if (!is_star && i == text.size) return at == pattern.size;
+        if (is_star && at == pattern.size) return true;
+
+        bool fits = is_star || (at < pattern.size && element_matches(pattern, &at, t[i++]));
+        *steps -= MIN(*steps, MAX(at - from, 1));
+        if (fits) continue;
+        if (behind_star == 0) return false;
+        at = behind_star;
+        i = ++star_end;
     }
-    while (at < pattern.size && p[at] == '*')
-        at++;
-    return at == pattern.size;
+    return false;
 }

@@ -2,6 +2,7 @@
 #include <sodium/utils.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "client/base/clock.h"
 #include "client/gateway/s3/api/handlers.h"
@@ -56,6 +57,9 @@ static bool authenticate(struct s3_request *r, struct head *head)
         web_request_poll(&r->web, has_newer_users, admit_again);
         return false;
     }
+    if (!is_known && !gateway_users_can_refuse(r->gateway, e->users_ticket))
+        return s3_fail_with(r, S3_SERVICE_UNAVAILABLE,
+                            "The gateway cannot get the list of users from the cluster.");
     refusal = s3_signature_verify(&head->signature, &head->message, is_known ? secret : NULL,
                                   r->server->verifier);
     sodium_memzero(secret, sizeof(secret));
@@ -129,6 +133,16 @@ static void check_rights(struct s3_request *r)
                      r->login.name, sherd_role_name(role));
 }
 
+/* A form has its signature in its body. */
+static bool is_form(const struct s3_request *r)
+{
+    static const char form[] = "multipart/form-data";
+    const char *type = s3_request_header(r, MHD_HTTP_HEADER_CONTENT_TYPE);
+
+    return strcmp(r->web.method, "POST") == 0 && !strchr(r->web.target, '?') && type &&
+           strncasecmp(type, form, strlen(form)) == 0;
+}
+
 void s3_admit(struct s3_request *r)
 {
     struct s3_exchange *e = s3_exchange_of(r);
@@ -138,6 +152,10 @@ void s3_admit(struct s3_request *r)
     web_request_visit_headers(&r->web, add_field, &head);
     if (head.message.field_count == FIELDS_MAX) {
         s3_fail_with(r, S3_INVALID_REQUEST, "The limit is %d headers.", FIELDS_MAX - 1);
+        return;
+    }
+    if (is_form(r)) {
+        s3_fail_with(r, S3_NOT_IMPLEMENTED, "Uploads from HTML forms are not implemented.");
         return;
     }
     if (!authenticate(r, &head) || !read_target(r)) return;

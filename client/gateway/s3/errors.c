@@ -27,7 +27,6 @@ enum s3_error s3_error_of(enum sherd_outcome outcome)
     case SHERD_NOT_FOUND: return S3_NO_SUCH_KEY;
     case SHERD_NO_NAMESPACE: return S3_NO_SUCH_BUCKET;
     case SHERD_CONFLICT: return S3_OPERATION_ABORTED;
-    case SHERD_DENIED: return S3_ACCESS_DENIED;
     case SHERD_TOO_BIG: return S3_ENTITY_TOO_LARGE;
     case SHERD_BAD_ARGUMENT: return S3_INVALID_ARGUMENT;
     case SHERD_FULL: return S3_STORAGE_FULL;

@@ -7,7 +7,7 @@
  * waits is never ended, not even if its client has gone. One that does not wait may be ended
  * whenever control returns to the loop: work that runs on meanwhile, such as the writes of earlier
  * pieces, must be detached by `fini`. The first reply that is given counts, and no further function
- * of the handler is called then, except `fini`. */
+ * of the handler is called then, except `on_progress` and `fini`. */
 #ifndef SHERD_CLIENT_GATEWAY_S3_REQUEST_H
 #define SHERD_CLIENT_GATEWAY_S3_REQUEST_H
 
@@ -34,6 +34,7 @@ struct s3_handler {
     /* Called after the body, once the request does not wait, and only if the length and all
      * signatures and checksums hold. It must lead to a reply. */
     s3_step_fn *run;
+    s3_step_fn *on_progress; /* the client is taking the reply, though too slowly to need more */
     s3_step_fn *fini;
 };
 
@@ -96,7 +97,15 @@ void s3_request_confirm_bucket(struct s3_request *r, s3_step_fn *next);
 
 static inline void s3_request_wait(struct s3_request *r) { web_request_wait(&r->web); }
 static inline void s3_request_resume(struct s3_request *r) { web_request_resume(&r->web); }
-static inline bool s3_request_has_reply(const struct s3_request *r) { return r->web.status != 0; }
+bool s3_request_has_reply(const struct s3_request *r);
+
+/* For long work whose reply is XML without headers of its own. If the work takes over a second, the
+ * client gets 200 and then blanks, as from Amazon, and the reply or the error follows in that body.
+ * While `is_on`, the request may be ended although it waits, so `fini` must detach the work. */
+void s3_request_keep_alive(struct s3_request *r, bool is_on);
+
+/* Call it before a write. Fails if the client has left, since it may have written again since. */
+bool s3_request_check_client(struct s3_request *r);
 
 /* Waits, if the call that returned `rc` has begun its work, and otherwise replies with an error. */
 bool s3_request_await(struct s3_request *r, int rc);
@@ -132,6 +141,7 @@ void s3_reply_header(struct s3_request *r, const char *name, const char *format,
 bool s3_fail(struct s3_request *r, enum s3_error error);
 bool s3_fail_with(struct s3_request *r, enum s3_error error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+bool s3_fail_range(struct s3_request *r, uint64_t object_size);
 bool s3_fail_refusal(struct s3_request *r, const struct s3_refusal *refusal);
 bool s3_fail_outcome(struct s3_request *r, enum sherd_outcome outcome);
 

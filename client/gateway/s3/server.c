@@ -1,6 +1,6 @@
 #include "client/gateway/s3/server.h"
 
-#include <stdlib.h>
+#include <bsd/stdlib.h>
 #include <string.h>
 
 #include "client/base/log.h"
@@ -20,6 +20,7 @@ static void route(struct web_request *web)
     r->thread = web->daemon->thread;
     r->gateway = web->daemon->gateway;
     r->client = gateway_loop_client(r->thread->loop);
+    arc4random_buf(&s3_exchange_of(r)->id, sizeof(s3_exchange_of(r)->id));
     r->is_head = strcmp(web->method, "HEAD") == 0;
     if (!web_request_read_length(web))
         s3_fail_with(r, S3_INVALID_REQUEST,
@@ -30,9 +31,9 @@ static void route(struct web_request *web)
         s3_admit(r);
 }
 
-static bool has_signed_in(const struct web_request *web)
+static const struct gateway_login *login_of(const struct web_request *web)
 {
-    return ((const struct s3_request *)web)->login.name[0] != '\0';
+    return &((const struct s3_request *)web)->login;
 }
 
 /* A body that no handler streams has the limit of XML. */
@@ -69,6 +70,7 @@ static size_t receive(struct web_request *web, struct sherd_bytes part)
     struct s3_request *r = (struct s3_request *)web;
     struct sherd_bytes rest = part;
 
+    if (!s3_is_still_admitted(r)) s3_fail(r, S3_ACCESS_DENIED);
     while (rest.size != 0 && !web->is_waiting && !s3_request_has_reply(r)) {
         struct sherd_bytes data = {0};
         const struct s3_refusal *refusal = s3_body_read(r->body, &rest, &data);
@@ -96,8 +98,16 @@ static void run(struct web_request *web)
         s3_fail_refusal(r, refusal);
     else if (error != S3_OK)
         s3_fail(r, error);
-    else
+    else if (s3_exchange_of(r)->route->role == SHERD_ROLE_READER || s3_request_check_client(r))
         r->handler->run(r);
+}
+
+static void tick(struct web_request *web, bool is_taking_reply)
+{
+    struct s3_request *r = (struct s3_request *)web;
+
+    s3_request_send_blank(r);
+    if (is_taking_reply && r->state && r->handler->on_progress) r->handler->on_progress(r);
 }
 
 static void fini(struct web_request *web)
@@ -109,6 +119,7 @@ static void fini(struct web_request *web)
     free(r->state);
     s3_xml_free(r->xml);
     gateway_buffer_fini(&e->xml_text);
+    gateway_buffer_fini(&e->slow.body);
     s3_target_fini(&e->target);
 }
 
@@ -119,10 +130,11 @@ static const struct web_service service = {
     .connection_bytes = 128 << 10, /* libmicrohttpd zeroes all of it after each request */
     .body_max = 2 * S3_OBJECT_MAX,
     .route = route,
-    .has_signed_in = has_signed_in,
+    .login_of = login_of,
     .begin = begin,
     .receive = receive,
     .run = run,
+    .tick = tick,
     .fini = fini,
 };
 

@@ -21,6 +21,14 @@ struct s3_exchange {
     struct s3_body body;
     struct gateway_buffer xml_text;
     s3_read_fn *read;
+    uint64_t id; /* random; the client sees it as x-amz-request-id */
+
+    /* For s3_request_keep_alive(). */
+    struct {
+        uint64_t due_ms;            /* of the next blank; 0: none is to be sent */
+        bool has_begun, has_result; /* the reply has */
+        struct gateway_buffer body; /* what is yet to be sent */
+    } slow;
 
     /* For lookup.c. */
     struct s3_lookup lookup;
@@ -36,6 +44,9 @@ static inline struct s3_exchange *s3_exchange_of(struct s3_request *r)
 /* Authenticates and routes a request, finds its bucket, and checks its rights. The request may wait
  * meanwhile. It then has either a reply or a handler. */
 void s3_admit(struct s3_request *r);
+
+/* Begins or continues the reply of a request that is kept alive, if that is due. */
+void s3_request_send_blank(struct s3_request *r);
 
 /* Whether its user still exists. A request that lasts must ask again. */
 bool s3_is_still_admitted(struct s3_request *r);

@@ -41,7 +41,7 @@ struct gateway_tokens {
 
     pthread_mutex_t lock; /* for all below */
     pthread_cond_t changed;
-    bool must_refresh, is_resting;
+    bool must_refresh, is_resting, is_fresh;
     uint64_t quiet_until_us; /* until then, no token causes a refresh */
     struct verified cache[CACHE_SLOTS];
 };
@@ -106,6 +106,7 @@ static void *keep_fresh(void *context)
 
         pthread_mutex_lock(&t->lock);
         t->is_resting = true;
+        t->is_fresh = is_fresh;
         pthread_cond_broadcast(&t->changed);
         wait_for(t, &t->must_refresh, is_fresh ? REFRESH_S : RETRY_S);
         t->must_refresh = t->is_resting = false;
@@ -130,6 +131,15 @@ bool gateway_tokens_is_refreshing(struct gateway_tokens *tokens)
     bool is_refreshing = tokens->has_thread && (tokens->must_refresh || !tokens->is_resting);
     pthread_mutex_unlock(&tokens->lock);
     return is_refreshing;
+}
+
+bool gateway_tokens_are_current(struct gateway_tokens *tokens)
+{
+    pthread_mutex_lock(&tokens->lock);
+
+    bool is_current = !tokens->has_thread || (tokens->is_fresh && tokens->is_resting);
+    pthread_mutex_unlock(&tokens->lock);
+    return is_current;
 }
 
 /* Anybody can send a token with an unknown key, so this must not flood the issuer. */

@@ -22,6 +22,11 @@ void gateway_tokens_reload(struct gateway_tokens *tokens);
 /* Whether the public keys are being read again, or are about to be. */
 bool gateway_tokens_is_refreshing(struct gateway_tokens *tokens);
 
+/* Whether the last reading of the public keys has succeeded, and no other is under way. If not, a
+ * token with an unknown key may be valid, and its client is told of an outage in these words. */
+bool gateway_tokens_are_current(struct gateway_tokens *tokens);
+#define GATEWAY_KEYS_UNAVAILABLE "the gateway cannot get the keys of the token's issuer"
+
 /* Returns NULL if the token is valid now, and otherwise a static sentence that says why not. */
 const char *gateway_tokens_verify(struct gateway_tokens *tokens, struct sherd_bytes token,
                                   struct jwt_claims *out);

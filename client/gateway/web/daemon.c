@@ -8,12 +8,31 @@
 
 #include "client/base/log.h"
 #include "client/gateway/core/lobby.h"
+#include "client/gateway/core/socket.h"
 #include "client/gateway/core/tls.h"
 
 enum {
     DISCARDED_BYTES_MAX = 8 << 20, /* a refused body up to this size is read before the reply */
     POLL_MS = 5,
+    TICK_MS = 500,
 };
+
+static constexpr unsigned STALL_S = GATEWAY_STALL_MS / 1000;
+
+struct web_connection {
+    int fd;
+    int queued; /* bytes in the kernel, at the last tick */
+    struct gateway_guest guest;
+    struct gateway_login login;  /* of the last request that has signed in */
+    struct web_request *request; /* once its head has arrived */
+    LIST_ENTRY(web_connection) link;
+};
+
+/* NULL if there was no memory. Such a connection gets no request. */
+static struct web_connection *state_of(struct MHD_Connection *connection)
+{
+    return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+}
 
 /* Requests */
 
@@ -21,16 +40,19 @@ enum {
 static void *on_target(void *context, const char *target, struct MHD_Connection *connection)
 {
     struct web_daemon *d = context;
-    size_t size = target ? strlen(target) : 0;
-    struct web_request *r = calloc(1, d->service->request_size + size + 1);
+    const char *given = target ? target : "", *path = http_skip_origin(given);
+    const char *root = path != given && *path != '/' ? "/" : "";
+    size_t size = d->service->request_size + strlen(root) + strlen(path) + 1;
+    struct web_request *r = state_of(connection) ? calloc(1, size) : nullptr;
 
     if (!r) return NULL;
 
     char *copy = (char *)r + d->service->request_size;
-    if (target) memcpy(copy, target, size + 1);
+    memcpy(stpcpy(copy, root), path, strlen(path) + 1);
     r->target = copy;
     r->daemon = d;
     r->connection = connection;
+    r->sender.fd = state_of(connection)->fd;
     r->began_us = gateway_loop_stamp_us(d->thread->loop);
     r->is_late = d->is_draining;
     return r;
@@ -42,8 +64,9 @@ static void on_completed(void *context, struct MHD_Connection *connection, void 
     struct web_daemon *d = context;
     struct web_request *r = *request;
 
-    (void)connection;
     if (!r) return;
+    state_of(connection)->request = nullptr;
+    gateway_loop_watch(d->thread->loop, &r->hangup.watcher, 0);
     if (why == MHD_REQUEST_TERMINATED_TIMEOUT_REACHED) {
         log_warn("closing an HTTP connection: the limit for a pause is %d s",
                  GATEWAY_STALL_MS / 1000);
@@ -55,6 +78,7 @@ static void on_completed(void *context, struct MHD_Connection *connection, void 
     }
     if (r->response) MHD_destroy_response(r->response);
     web_request_count_bytes(r, -(int64_t)r->held_bytes);
+    gateway_sender_fini(&r->sender);
     free(r);
     *request = NULL;
 }
@@ -80,11 +104,12 @@ static void reveal_hangup(const struct web_request *r)
 
 static void leave_lobby(const struct web_request *r)
 {
-    struct gateway_guest *guest =
-        MHD_get_connection_info(r->connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+    struct web_connection *c = state_of(r->connection);
+    const struct gateway_login *login = r->daemon->service->login_of(r);
 
-    if (guest && (!r->daemon->needs_sign_in || r->daemon->service->has_signed_in(r)))
-        gateway_lobby_leave(guest);
+    if (r->daemon->needs_sign_in && login->name[0] == '\0') return;
+    c->login = *login;
+    gateway_lobby_leave(&c->guest);
 }
 
 static enum MHD_Result take_head(struct web_request *r, const char *method)
@@ -95,6 +120,7 @@ static enum MHD_Result take_head(struct web_request *r, const char *method)
         r->phase = WEB_ROUTED;
         r->method = method;
         r->daemon->in_flight++;
+        state_of(r->connection)->request = r;
         service->route(r);
     }
     if (r->phase == WEB_ROUTED && !r->is_waiting) {
@@ -149,28 +175,34 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
 
 /* Connections */
 
-static struct gateway_guest *enter_lobby(struct web_daemon *d, struct MHD_Connection *connection)
+static struct web_connection *start_connection(struct web_daemon *d, struct MHD_Connection *mhd)
 {
-    struct gateway_guest *guest = calloc(1, sizeof(*guest));
-    int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    struct web_connection *c = calloc(1, sizeof(*c));
 
-    if (guest) gateway_lobby_enter(d->thread->lobby, guest, fd);
-    return guest;
+    if (!c) return nullptr;
+    c->fd = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    LIST_INSERT_HEAD(&d->connections, c, link);
+    if (d->is_encrypted || d->needs_sign_in)
+        gateway_lobby_enter(d->thread->lobby, &c->guest, c->fd);
+    return c;
 }
 
-static void on_connection(void *context, struct MHD_Connection *connection, void **guest,
+static void on_connection(void *context, struct MHD_Connection *connection, void **state,
                           enum MHD_ConnectionNotificationCode what)
 {
     struct web_daemon *d = context;
+    struct web_connection *c = *state;
 
     if (what == MHD_CONNECTION_NOTIFY_STARTED) {
-        d->has_adopted = true;
-        *guest = d->is_encrypted || d->needs_sign_in ? enter_lobby(d, connection) : NULL;
+        d->unstarted--;
+        *state = start_connection(d, connection);
         return;
     }
-    if (*guest) gateway_lobby_leave(*guest);
-    free(*guest);
     gateway_count(&d->gateway->counters.connections, -1);
+    if (!c) return;
+    gateway_lobby_leave(&c->guest);
+    LIST_REMOVE(c, link);
+    free(c);
 }
 
 void web_daemon_accept(struct gateway_thread *thread, void *state, int fd)
@@ -180,13 +212,54 @@ void web_daemon_accept(struct gateway_thread *thread, void *state, int fd)
     socklen_t size = sizeof(peer);
 
     (void)thread;
-    d->has_adopted = false;
+    d->unstarted++;
     if (getpeername(fd, (struct sockaddr *)&peer, &size) == 0)
         MHD_add_connection(d->mhd, fd, (struct sockaddr *)&peer, size); /* closes it if it fails */
     else
         close(fd);
-    if (!d->has_adopted) gateway_count(&d->gateway->counters.connections, -1);
     d->must_run = true;
+}
+
+/* libmicrohttpd 0.9 starts a connection as it is added, and 1.0 does so in the next run. A socket
+ * that is not started by then has been closed. */
+static void run_library(struct web_daemon *d)
+{
+    MHD_run(d->mhd);
+    gateway_count(&d->gateway->counters.connections, -(int64_t)d->unstarted);
+    d->unstarted = 0;
+}
+
+/* libmicrohttpd counts a pause from its last send. A timeout that is set anew starts over. */
+static void restart_timeout(struct MHD_Connection *connection)
+{
+    MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT, 0U);
+    MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT, STALL_S);
+}
+
+static void tick(struct web_daemon *d, struct web_connection *c)
+{
+    struct web_request *r = c->request;
+
+    if (gateway_users_has_lapsed(d->gateway, &c->login)) {
+        c->login = (struct gateway_login){};
+        gateway_lobby_leave(&c->guest);
+        gateway_lobby_enter(d->thread->lobby, &c->guest, c->fd);
+    }
+    if (!r) return;
+
+    bool is_taking_reply =
+        r->status != 0 && !r->is_waiting && gateway_socket_has_moved(c->fd, &c->queued);
+    if (is_taking_reply) restart_timeout(r->connection);
+    d->service->tick(r, is_taking_reply);
+}
+
+static void tick_all(struct web_daemon *d, uint64_t now_ms)
+{
+    struct web_connection *c;
+
+    d->tick_ms = now_ms + TICK_MS;
+    LIST_FOREACH(c, &d->connections, link)
+    tick(d, c);
 }
 
 /* The loop */
@@ -224,17 +297,19 @@ static int turn(struct gateway_task *task)
 
     if (d->service->poll) d->service->poll(d);
     poll_requests(d, now_ms);
+    if (now_ms >= d->tick_ms) tick_all(d, now_ms);
     if (d->must_run || now_ms >= d->due_ms) {
         MHD_UNSIGNED_LONG_LONG timeout_ms = 0;
 
         d->must_run = false;
-        MHD_run(d->mhd);
+        run_library(d);
         d->due_ms = d->service->expire ? d->service->expire(d, now_ms) : UINT64_MAX;
         if (MHD_get_timeout(d->mhd, &timeout_ms) == MHD_YES)
             d->due_ms = MIN(d->due_ms, now_ms + timeout_ms);
     }
     if (d->must_run) return 0;
     if (!LIST_EMPTY(&d->polling)) return (int)MIN(d->due_ms - now_ms, POLL_MS);
+    if (!LIST_EMPTY(&d->connections)) return (int)(MIN(d->due_ms, d->tick_ms) - now_ms);
     return d->due_ms == UINT64_MAX ? -1 : (int)(d->due_ms - now_ms);
 }
 
@@ -242,7 +317,7 @@ static bool drain(struct gateway_task *task)
 {
     struct web_daemon *d = daemon_of(task);
 
-    if (!d->is_draining) MHD_run(d->mhd); /* a request may have arrived unread */
+    if (!d->is_draining) run_library(d); /* a request may have arrived unread */
     d->is_draining = true;
     return (!d->service->drain || d->service->drain(d)) && d->in_flight == 0;
 }
@@ -253,16 +328,15 @@ bool web_daemon_start(struct web_daemon *d)
 
     d->gateway = gateway_loop_gateway(d->thread->loop);
     /* Without TLS, the list of options ends before the last two. */
-    d->mhd =
-        MHD_start_daemon(flags | (d->is_encrypted ? MHD_USE_TLS : 0), 0, NULL, NULL, on_request, d,
-                         MHD_OPTION_URI_LOG_CALLBACK, on_target, d, MHD_OPTION_NOTIFY_COMPLETED,
-                         on_completed, d, MHD_OPTION_NOTIFY_CONNECTION, on_connection, d,
-                         MHD_OPTION_CONNECTION_LIMIT, d->gateway->connections_max + 1,
-                         MHD_OPTION_CONNECTION_MEMORY_LIMIT, d->service->connection_bytes,
-                         MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)GATEWAY_STALL_MS / 1000,
-                         d->is_encrypted ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END,
-                         gateway_tls_pick_certificate, MHD_OPTION_HTTPS_PRIORITIES,
-                         GATEWAY_TLS_PRIORITIES, MHD_OPTION_END);
+    d->mhd = MHD_start_daemon(
+        flags | (d->is_encrypted ? MHD_USE_TLS : 0), 0, NULL, NULL, on_request, d,
+        MHD_OPTION_URI_LOG_CALLBACK, on_target, d, MHD_OPTION_NOTIFY_COMPLETED, on_completed, d,
+        MHD_OPTION_NOTIFY_CONNECTION, on_connection, d, MHD_OPTION_CONNECTION_LIMIT,
+        d->gateway->connections_max + 1, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        d->service->connection_bytes, MHD_OPTION_CONNECTION_TIMEOUT, STALL_S,
+        d->is_encrypted ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END,
+        gateway_tls_pick_certificate, MHD_OPTION_HTTPS_PRIORITIES, GATEWAY_TLS_PRIORITIES,
+        MHD_OPTION_END);
     if (!d->mhd) return false;
     d->watcher.fd = MHD_get_daemon_info(d->mhd, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
     d->watcher.on_events = on_events;

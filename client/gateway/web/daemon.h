@@ -5,22 +5,26 @@
 #ifndef SHERD_CLIENT_GATEWAY_WEB_DAEMON_H
 #define SHERD_CLIENT_GATEWAY_WEB_DAEMON_H
 
+#include "client/gateway/core/users.h"
 #include "client/gateway/web/request.h"
 
-/* A step may wait, and the next one comes when the request has resumed. After a reply, only `fini`
- * is still called. */
+/* A step may wait, and the next one comes when the request has resumed. After a reply, only `tick`
+ * and `fini` are still called. */
 struct web_service {
     size_t request_size;     /* of the service's request, which begins all zero */
     size_t connection_bytes; /* for the heads of a request and its reply; half serves for reading */
     uint64_t body_max;       /* beyond it, the connection is closed */
 
     void (*route)(struct web_request *r);
-    bool (*has_signed_in)(const struct web_request *r); /* then it leaves the lobby */
+    /* With a login the connection leaves the lobby. It goes back there if that login lapses. */
+    const struct gateway_login *(*login_of)(const struct web_request *r);
     void (*begin)(struct web_request *r);
     /* Returns how much it has taken, which is all unless it waits or replies. */
     size_t (*receive)(struct web_request *r, struct sherd_bytes part);
     void (*run)(struct web_request *r); /* it must lead to a reply */
     void (*fini)(struct web_request *r);
+    /* Twice a second, also after the reply. It is told if the client has taken some of that. */
+    void (*tick)(struct web_request *r, bool is_taking_reply);
 
     /* The optional rest is for the service's own work. */
     void (*poll)(struct web_daemon *d); /* in each turn of the loop */
@@ -45,9 +49,11 @@ struct web_daemon {
     struct gateway_watcher watcher;
     struct MHD_Daemon *mhd;
     LIST_HEAD(, web_request) polling;
-    uint64_t due_ms;
+    LIST_HEAD(, web_connection) connections;
+    uint64_t due_ms, tick_ms;
     size_t in_flight; /* requests whose head has arrived */
-    bool has_adopted; /* the socket that is being added */
+    size_t
+        unstarted; /* sockets that libmicrohttpd was given, and has not reported as connections */
 };
 
 /* It must be stopped even if this returns false. */

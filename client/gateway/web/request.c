@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <strings.h>
+#include <sys/epoll.h>
 
 #include "client/gateway/web/daemon.h"
 
@@ -83,6 +84,24 @@ void web_request_poll(struct web_request *r, bool (*is_ready)(struct web_request
     r->poll.due_ms = gateway_now_ms() + POLL_WAIT_MS;
     LIST_INSERT_HEAD(&r->daemon->polling, r, poll.link);
     web_request_wait(r);
+}
+
+static void on_hangup(struct gateway_watcher *w, uint32_t)
+{
+    struct web_request *r = (void *)((char *)w - offsetof(struct web_request, hangup.watcher));
+
+    gateway_loop_watch(r->daemon->thread->loop, w, 0);
+    gateway_sender_leave(&r->sender);
+    r->hangup.tell(r->hangup.context);
+}
+
+void web_request_on_hangup(struct web_request *r, void (*tell)(void *context), void *context)
+{
+    r->hangup.watcher.fd = r->sender.fd;
+    r->hangup.watcher.on_events = on_hangup;
+    r->hangup.tell = tell;
+    r->hangup.context = context;
+    gateway_loop_watch(r->daemon->thread->loop, &r->hangup.watcher, EPOLLRDHUP);
 }
 
 void web_request_count_bytes(struct web_request *r, int64_t change)

@@ -24,10 +24,16 @@ struct web_request {
     unsigned status; /* 0 until there is a reply */
     struct MHD_Response *response;
     size_t held_bytes;
+    struct gateway_sender sender;
     bool is_waiting;
     bool is_late; /* it began after SIGTERM */
 
     /* For daemon.c. */
+    struct {
+        struct gateway_watcher watcher; /* libmicrohttpd does not watch a connection that waits */
+        void (*tell)(void *context);
+        void *context;
+    } hangup;
     struct {
         bool (*is_ready)(struct web_request *r);
         void (*again)(struct web_request *r);
@@ -57,6 +63,11 @@ void web_request_resume(struct web_request *r);
  * what another thread brings about, such as a newer list of users. */
 void web_request_poll(struct web_request *r, bool (*is_ready)(struct web_request *r),
                       void (*again)(struct web_request *r));
+
+/* Calls `tell` once, if the client leaves before the request has ended. It replaces an earlier
+ * call.
+ */
+void web_request_on_hangup(struct web_request *r, void (*tell)(void *context), void *context);
 
 /* Counts more or less memory against the limit of the process, until the request ends. Holding
  * returns false, and counts nothing, beyond that limit. */

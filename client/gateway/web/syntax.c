@@ -64,6 +64,16 @@ bool http_percent_decode(struct sherd_bytes text, bool is_query, struct gateway_
     return true;
 }
 
+const char *http_skip_origin(const char *target)
+{
+    if (strncasecmp(target, "http://", strlen("http://")) != 0 &&
+        strncasecmp(target, "https://", strlen("https://")) != 0)
+        return target;
+
+    const char *host = strchr(target, '/') + strlen("//");
+    return host + strcspn(host, "/?");
+}
+
 bool http_path_matches(const char *pattern, struct sherd_bytes path, struct sherd_bytes *ns,
                        struct sherd_bytes *key)
 {

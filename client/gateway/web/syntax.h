@@ -25,6 +25,9 @@ bool http_parse_number(struct sherd_bytes text, uint64_t *out);
  * percent sign is not followed by two hexadecimal digits. */
 bool http_percent_decode(struct sherd_bytes text, bool is_query, struct gateway_buffer *out);
 
+/* What follows the scheme and the host of a target that is a whole URL, or else the target. */
+const char *http_skip_origin(const char *target);
+
 /* Matches a path against a pattern, in which "{ns}" stands for one segment and "{key}" for all the
  * rest. "{id}" is one segment that is not empty, and is returned as the key. Both results are still
  * encoded. */

@@ -73,7 +73,7 @@ bool http_change_read_member(struct http_request *r, const char *name, char *roo
 void http_change_start(struct http_request *r, struct http_call *call)
 {
     /* The user may have been revoked while the body was on its way. */
-    if (!http_change_is_allowed(r)) return;
+    if (!http_change_is_allowed(r) || !http_request_check_client(r)) return;
     call->is_change = true;
     call->timeout_ms = CHANGE_MS;
     http_call_start(r, call);

@@ -1,6 +1,8 @@
-/* GET /v1/session: who the user is, and what that user can do at this gateway. */
+/* /v1/session: who the user is and what that user can do at this gateway, and signing in and out.
+ */
 #include "client/gateway/http/admin/change.h"
 #include "client/gateway/http/routes.h"
+#include "client/gateway/http/sessions.h"
 
 /* JSON's null stands for all of them. */
 static json_t *namespaces_of(const struct sherd_user *user)
@@ -41,4 +43,33 @@ static void run(struct http_request *r)
     http_reply_json(r, MHD_HTTP_OK, json);
 }
 
+/* A session that could open another would outlive its own end. */
+static void open_session(struct http_request *r)
+{
+    char token[HTTP_SESSION_TOKEN_SIZE];
+
+    if (!r->server->gateway->users || r->pass.sessions)
+        http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
+                  "a session needs a password or a JWT, and a gateway that requires sign-in");
+    else if (http_sessions_open(r->server->shared->sessions, &r->pass, http_authorization(r),
+                                token))
+        http_reply_json(r, MHD_HTTP_OK, json_pack("{ss}", "token", token));
+    else
+        http_fail(r, MHD_HTTP_SERVICE_UNAVAILABLE, "BUSY", "the limit for sessions is %d",
+                  HTTP_SESSIONS_MAX);
+}
+
+static void end_session(struct http_request *r)
+{
+    if (!r->pass.sessions) {
+        http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
+                  "only the token of a session can be ended; see 'sherd user rotate'");
+        return;
+    }
+    http_session_end(&r->pass);
+    http_reply_empty(r, MHD_HTTP_NO_CONTENT);
+}
+
 const struct http_handler http_get_session = {.run = run};
+const struct http_handler http_open_session = {.run = open_session};
+const struct http_handler http_end_session = {.run = end_session};

@@ -291,7 +291,7 @@ static bool read_query(struct http_request *r)
                   .text = http_view(&s->text),
                   .prefix = http_view(&s->prefix),
                   .limit = s->limit},
-        .authorization = http_request_header(r, MHD_HTTP_HEADER_AUTHORIZATION),
+        .authorization = http_authorization(r),
     };
     return true;
 }

@@ -95,6 +95,7 @@ static void pump(void *context)
     while (s->copied < s->length) {
         struct sherd_bytes next;
 
+        if (!s3_request_check_client(r)) return;
         if (s->writer && s3_writer_must_wait(s->writer, on_capacity, r)) return;
 
         enum sherd_outcome outcome = s3_reader_peek(s->reader, &next);
@@ -111,6 +112,7 @@ static void pump(void *context)
     }
     s->md5 = s3_hash_end(&s->md5_hash);
     s->checksum = s3_hash_end(&s->checksum_hash);
+    s3_request_keep_alive(r, false);
     s->next(r);
 }
 
@@ -128,7 +130,7 @@ void s3_source_copy(struct s3_request *r, struct s3_writer *writer, s3_step_fn *
     s->next = next;
     s3_hash_init(&s->md5_hash, S3_MD5);
     s3_hash_init(&s->checksum_hash, s->algorithm);
-    s3_request_wait(r);
+    s3_request_keep_alive(r, true);
     pump(r);
 }
 

@@ -54,6 +54,7 @@ static void delete_one(struct s3_request *r)
 
     commit->place = place_of(r, r->key);
     commit->if_match = s3_request_header(r, "If-Match");
+    commit->sender = &r->web.sender;
     commit->done = on_one_deleted;
     commit->context = r;
     s3_request_await(r, s3_commit_submit(commit));
@@ -103,6 +104,7 @@ static void feed(struct s3_request *r, struct lane *lane)
         *lane = (struct lane){.request = r, .item = item};
         lane->commit.place = place_of(r, item->key);
         lane->commit.if_match = item->etag;
+        lane->commit.sender = &r->web.sender;
         lane->commit.done = on_lane_done;
         lane->commit.context = lane;
         if (s3_commit_submit(&lane->commit) == 0) {

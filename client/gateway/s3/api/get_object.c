@@ -13,6 +13,7 @@ struct download {
     struct s3_object object;
     uint64_t part;          /* 0: none was asked for */
     uint64_t first, length; /* of the bytes that are sent */
+    uint64_t sent;          /* of those, by read_body() */
     bool is_partial;
     struct s3_reader *reader;
 };
@@ -32,6 +33,7 @@ static ssize_t read_body(struct s3_request *r, uint64_t offset, char *out, size_
     size_t size = MIN(next.size, max);
     memcpy(out, next.data, size);
     s3_reader_skip(d->reader, size);
+    d->sent += size;
     return (ssize_t)size;
 }
 
@@ -144,9 +146,7 @@ static bool choose_range(struct s3_request *r)
     enum http_range range = http_parse_range(header, head->size, &d->first, &d->length);
     d->is_partial = range == HTTP_RANGE_PART;
     if (range != HTTP_RANGE_OUTSIDE) return true;
-    s3_fail(r, S3_INVALID_RANGE);
-    s3_reply_header(r, MHD_HTTP_HEADER_CONTENT_RANGE, "bytes */%" PRIu64, head->size);
-    return false;
+    return s3_fail_range(r, head->size);
 }
 
 static void on_found(struct s3_request *r)
@@ -187,6 +187,15 @@ static void run(struct s3_request *r)
     s3_object_read(r, &d->object, on_found, s3_object_fail_missing);
 }
 
+/* A reader keeps a replaced object for as long as it is used. */
+static void keep_reading(struct s3_request *r)
+{
+    struct download *d = r->state;
+    struct sherd_bytes next;
+
+    if (d->sent != 0 && d->sent < d->length) (void)s3_reader_peek(d->reader, &next);
+}
+
 static void fini(struct s3_request *r)
 {
     struct download *d = r->state;
@@ -196,4 +205,4 @@ static void fini(struct s3_request *r)
 }
 
 const struct s3_handler s3_get_object = {
-    .state_size = sizeof(struct download), .run = run, .fini = fini};
+    .state_size = sizeof(struct download), .run = run, .on_progress = keep_reading, .fini = fini};

@@ -66,6 +66,7 @@ bool s3_object_prepare_commit(struct s3_request *r, struct s3_commit *commit)
     commit->place = s3_object_place(r);
     commit->if_match = s3_request_header(r, MHD_HTTP_HEADER_IF_MATCH);
     commit->if_absent = if_none_match != NULL;
+    commit->sender = &r->web.sender;
     return true;
 }
 

@@ -79,14 +79,24 @@ static void on_committed(void *context, enum sherd_outcome outcome)
         s3_fail(u->request, S3_SERVICE_UNAVAILABLE);
 }
 
+/* A client that has given up sends the part again, and this one must not replace that. */
+static void withdraw(void *context)
+{
+    const struct s3_upload_state *u = context;
+
+    if (u->txn) sherd_txn_withdraw(u->txn);
+}
+
 static void try_change(struct s3_upload_state *u)
 {
+    if (!s3_request_check_client(u->request)) return;
+
     int rc = sherd_txn_begin(u->place.client, 0, &u->txn);
 
     if (rc == 0) rc = sherd_txn_expect(u->txn, &u->read);
     if (rc == 0) rc = u->change(u->request, u->txn);
     if (rc == 0) rc = sherd_txn_submit(u->txn, on_committed, u);
-    s3_request_await(u->request, rc);
+    if (s3_request_await(u->request, rc)) web_request_on_hangup(&u->request->web, withdraw, u);
 }
 
 void s3_upload_change(struct s3_upload_state *u, s3_upload_change_fn *change, s3_step_fn *next)

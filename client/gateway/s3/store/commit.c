@@ -51,6 +51,11 @@ static bool is_alone(const struct s3_commit *c)
     return c->piece.size == 0 && c->consumed.size == 0 && !c->tidied;
 }
 
+static bool has_left(const struct s3_commit *c)
+{
+    return c->sender && gateway_sender_check(c->sender);
+}
+
 static bool needs_head(const struct s3_commit *c) { return c->if_match || c->kept; }
 
 static void on_written(struct sherd_op *op)
@@ -168,7 +173,9 @@ static void on_read(struct sherd_op *op)
     struct s3_head old;
 
     op->result = (struct sherd_value){.version = found.version};
-    if (op->outcome == SHERD_NOT_FOUND)
+    if (has_left(c))
+        c->done(c, SHERD_TIMEOUT);
+    else if (op->outcome == SHERD_NOT_FOUND)
         decide(c, NULL, found.version);
     else if (op->outcome == SHERD_LOST && found.version.clock != 0 && !needs_head(c) &&
              !c->if_absent)
@@ -189,5 +196,6 @@ int s3_commit_submit(struct s3_commit *c)
     s3_key_head(&c->key, c->place.bucket, c->place.key);
     c->refusal = S3_COMMIT_NOT_REFUSED;
     c->deadline_ms = gateway_now_ms() + CONTENTION_MS;
-    return is_alone(c) && c->head.size > 0 && !needs_head(c) ? write_alone(c, NULL) : read_head(c);
+    return is_alone(c) && c->head.size > 0 && !needs_head(c) && !has_left(c) ? write_alone(c, NULL)
+                                                                             : read_head(c);
 }

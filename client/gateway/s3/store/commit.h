@@ -5,6 +5,7 @@
 #ifndef SHERD_CLIENT_GATEWAY_S3_STORE_COMMIT_H
 #define SHERD_CLIENT_GATEWAY_S3_STORE_COMMIT_H
 
+#include "client/gateway/core/sender.h"
 #include "client/gateway/s3/store/head.h"
 
 enum s3_commit_refusal {
@@ -21,6 +22,9 @@ struct s3_commit {
     struct sherd_bytes head; /* encoded; empty: remove the object, which is OK if there is none */
     const char *if_match;    /* the header, or NULL */
     bool if_absent;          /* If-None-Match: * */
+    /* Optional. Once it has left, nothing more is written, and the outcome is TIMEOUT. Each write
+     * is conditional on a read from before that, so none can replace a later object. */
+    struct gateway_sender *sender;
 
     /* The only piece of the new head, which the same transaction stores, so that it needs no claim.
      * Empty: none. Such a commit is refused as contended after one lost race, because each

@@ -36,7 +36,7 @@ class GatewayAccess(unittest.TestCase):
     def assert_nobody_gets_in(self, port, *persons):
         for person in persons:
             with client_of(person, port) as client:
-                self.assertRaisesRegex(redis.RedisError, "invalid username", client.ping)
+                self.assertRaisesRegex(redis.RedisError, "list of users", client.ping)
 
     def test_a_gateway_without_the_role(self):
         path, conf = user("writer").path, os.path.join(os.environ["CLUSTER"], "writer.conf")
@@ -53,7 +53,8 @@ class GatewayAccess(unittest.TestCase):
         with client_of(user("boss"), port) as client:
             self.assertTrue(client.set("a", 1))
             people.revoke(own)
-            self.assertRaisesRegex(redis.RedisError, "DENIED|Authentication", client.get, "a")
+            self.assertRaisesRegex(redis.RedisError, "DENIED|Authentication|closed|reset",
+                                   client.get, "a")
         people.wait_for(lambda: "refuses the gateway's own credential" in text_of(log))
         self.assert_nobody_gets_in(port, user("boss"))
 

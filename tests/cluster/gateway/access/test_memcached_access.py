@@ -102,10 +102,10 @@ class MemcachedAccess(unittest.TestCase):
         reply = self.boss.ask(f"mg {FOREIGN} v t\r\n".encode())
         self.assertEqual(reply, b"VA 6 t-1\r\nsecret\r\n")
 
-    def assert_all_need_sign_in(self, connections, has_lapsed=False):
+    def assert_all_need_sign_in(self, connections):
         for (kind, request), connection in zip(rows(FOREIGN), connections, strict=True):
             expected = None if kind == OPEN else UNAUTHENTICATED
-            if request.startswith(b"set ") and not has_lapsed:
+            if request.startswith(b"set "):
                 expected = b"bad authentication token format"
             self.assertEqual(refusal(connection, request), expected, request)
         self.assert_untouched()
@@ -140,16 +140,11 @@ class MemcachedAccess(unittest.TestCase):
     def test_revoked_and_rotated_users(self):
         for change in people.revoke, people.rotate:
             person = people.add()
-            probe, connections = self.connect(person), self.connect_for_rows(person)
-
-            def has_lapsed(probe=probe):
-                probe.socket.sendall(b"mn\r\n")
-                return probe.input.readline() != b"MN\r\n"
-
+            connections = [self.connect(person, binary) for binary in (False, True)]
             successor = change(person)
-            people.wait_for(has_lapsed)
-            self.assertEqual(probe.input.read(), b"")
-            self.assert_all_need_sign_in(connections, has_lapsed=True)
+            for connection in connections:
+                connection.socket.settimeout(3)
+                self.assertEqual(connection.input.read(), b"")
             for binary in False, True:
                 reason = refusal(self.connect(), sign_in_request(person, binary))
                 self.assertEqual(reason, b"authentication failure")

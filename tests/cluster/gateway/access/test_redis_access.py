@@ -87,13 +87,13 @@ class RedisAccess(unittest.TestCase):
     def test_revoked_and_rotated_users(self):
         for change in people.revoke, people.rotate:
             person = people.add()
-            probe, queued, *connections = [self.connect(person) for _ in range(len(ROWS) + 2)]
+            idle, queued = self.connect(person), self.connect(person)
             queued.pipeline([["multi"], ["del", FOREIGN]])
             successor = change(person)
-            people.wait_for(lambda probe=probe: refusal(probe.call("ping")))
-            self.assertRaises(EOFError, probe.read)
-            self.assertRegex(queued.call("exec").value, b"^EXECABORT.*NOAUTH")
-            self.assert_all_need_sign_in(connections)
+            for connection in idle, queued:
+                connection.socket.settimeout(3)
+                self.assertRaises(EOFError, connection.read)
+            self.assert_untouched()
             reply = self.connect().call("auth", person.name, person.password)
             self.assertRegex(reply.value, b"^WRONGPASS")
             if successor:

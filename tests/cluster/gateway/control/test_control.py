@@ -190,6 +190,34 @@ class Rights(AsAdministrator):
         self.assert_error(self.reply_on(sock), 401, "UNAUTHORIZED")
 
 
+class Sessions(Case):
+    def open(self, headers):
+        token = self.ok("POST", "/v1/session", None, headers).json["token"]
+        return {"Authorization": "Bearer " + token}
+
+    def test_one_has_the_users_rights_until_it_is_ended(self):
+        session, other = self.open(ADMIN), self.open(ADMIN)
+        self.assertEqual(self.ok("GET", "/v1/session", None, session).json["user"], "admin")
+        self.assert_error(call("POST", "/v1/session", None, session), 400, "BAD_ARGUMENT")
+        self.assert_error(call("DELETE", "/v1/session", None, ADMIN), 400, "BAD_ARGUMENT")
+        stream = self.response_on(self.send_head("GET", "/v1/namespaces/default/changes?prefix=no",
+                                                 "Authorization: " + session["Authorization"]))
+        self.ok("DELETE", "/v1/session", None, session)
+        self.assert_error(call("GET", "/v1/settings", None, session), 401, "UNAUTHORIZED", "ended")
+        self.assertIn(b"signed_out", stream.read())
+        self.ok("GET", "/v1/settings", None, other)
+
+    def test_a_user_displaces_only_its_own_and_loses_them_when_revoked(self):
+        sherd("user", "add", "many", "--role", "reader", "--out", WORK / "many.key")
+        admins, many = self.open(ADMIN), issued("many")
+        first, *rest = [self.open(many) for _ in range(33)]
+        self.assertEqual([call("GET", "/v1/session", None, session).status
+                          for session in (admins, first, rest[0])], [200, 401, 200])
+        self.assert_error(call("GET", "/v1/settings", None, rest[0]), 403, "DENIED")
+        sherd("user", "revoke", "many")
+        self.wait_until(lambda: call("GET", "/v1/session", None, rest[0]).status == 401)
+
+
 def tearDownModule():
     described = {operation["operationId"] for item in PATHS.values()
                  for method, operation in item.items()

@@ -62,6 +62,8 @@ TABLE = {
     "setPool": [("PATCH", "/pools/default", {"policy": "rendezvous"}, ADMINS)],
     "removePool": [("DELETE", "/pools/a", None, ADMINS)],
     "getSession": [("GET", "/v1/session", None, USERS)],
+    "openSession": [("POST", "/v1/session", None, USERS)],
+    "endSession": [],  # It needs a session, with which gateway_control tries it.
     "createNamespace": [("PUT", "/v1/namespaces/a", {"kind": "cache"}, ADMINS)],
     "setNamespace": [("PATCH", "/v1/namespaces/a", {"quota": "1GiB"}, ADMINS)],
     "dropNamespace": [("DELETE", "/v1/namespaces/a", None, ADMINS)],

@@ -200,6 +200,16 @@ class Tokens(Case):
             self.wait_for_log(complaint)
             self.check((new, None))
 
+    def test_an_issuer_that_is_down_makes_no_token_wrong(self):
+        issuer = self.start_issuer()
+        keys = issuer.pages.pop("/keys")
+        gateway = self.start(oidc_issuer=issuer.url, jwt_audience="sherd")
+        token = signed(RSA, "RS256", {"kid": "old"}, iss=issuer.url, aud="sherd")
+        self.assert_error(self.ask(token), 503, "NO_CLUSTER", "issuer")
+        issuer.pages["/keys"] = keys
+        gateway.send_signal(signal.SIGHUP)
+        self.wait_until(lambda: self.ask(token).status == 200)
+
     def test_bad_settings(self):
         for settings, complaint in (
                 ({"oidc_issuer": self.start_issuer().url}, b"jwt_audience"),

@@ -119,10 +119,10 @@ class Limits(Case):
     def test_a_refused_value_is_not_read_as_commands(self):
         commands = b"delete safe\r\n" * (VALUE_MAX // 13 + 1)
         self.ask(store(b"safe", b"1"))
-        self.assertEqual(self.ask(store(b"safe", commands)), TOO_LARGE)
+        self.assertEqual(self.ask(store(b"large", commands)), TOO_LARGE)
         reply = self.ask(store(b"k" * 251, b"delete safe"))
         self.assertEqual(reply, b"CLIENT_ERROR bad command line format\r\n")
-        replies = self.connect().ask_binary(packet(0x01, b"safe", bytes(8), commands))
+        replies = self.connect().ask_binary(packet(0x01, b"large", bytes(8), commands))
         self.assertEqual([reply.status for reply in replies], [3])
         self.assertEqual(self.ask(b"mg safe v\r\n"), b"VA 1\r\n1\r\n")
 
@@ -164,5 +164,6 @@ class NamespaceRules(Case):
 
     def test_the_largest_value(self):
         reply = self.ask(store(b"v", b"1") + store(b"v", bytes(1001)) + b"mg v s\r\n")
-        self.assertEqual(reply, b"STORED\r\n" + TOO_LARGE + b"HD s1\r\n")
-        self.assertEqual(self.ask(store(b"v", bytes(1001), b" noreply") + b"mg v\r\n"), b"EN\r\n")
+        self.assertEqual(reply, b"STORED\r\n" + TOO_LARGE + b"EN\r\n")
+        reply = self.ask(store(b"v", b"1") + store(b"v", bytes(1001), b" noreply") + b"mg v\r\n")
+        self.assertEqual(reply, b"STORED\r\nEN\r\n")

@@ -63,13 +63,16 @@ class Test(s3test.S3Test):
 
 class Buckets(Test):
     def test_life_cycle(self):
-        self.s3.head_bucket(Bucket=self.bucket)
+        headers = self.s3.head_bucket(Bucket=self.bucket)["ResponseMetadata"]["HTTPHeaders"]
+        self.assertEqual(headers["x-amz-bucket-region"], "us-east-1")
         self.assertIn(self.bucket, names(self.s3))
         self.assertIsNone(self.s3.get_bucket_location(Bucket=self.bucket)["LocationConstraint"])
         self.assertNotIn("Status", self.s3.get_bucket_versioning(Bucket=self.bucket))
         with self.refused("BucketAlreadyOwnedByYou"):
-            self.s3.create_bucket(Bucket=self.bucket)
+            self.s3.create_bucket(Bucket=self.bucket,
+                                  CreateBucketConfiguration={"LocationConstraint": "eu-west-1"})
         self.put("a")
+        self.s3.create_bucket(Bucket=self.bucket)
         with self.refused("BucketNotEmpty"):
             self.s3.delete_bucket(Bucket=self.bucket)
         self.put("a", b"again")
@@ -242,6 +245,40 @@ class Refusals(Test):
                 reply = s3test.request(method, f"/{self.bucket}{target}")
                 self.assert_error(reply, 501, "NotImplemented")
         self.assertEqual(self.get("k"), b"v")
+
+    def test_what_names_no_missing_function_is_ignored(self):
+        self.put("k", b"v")
+        for method, target, headers, status in (
+            ("GET", "?list-type=2&metadata=true", {}, 200),
+            ("GET", "/k?nocache", {"x-amz-tagging-directive": "ACCESS"}, 200),
+            ("GET", "/k", {"x-amz-acl": "public-read", "x-amz-storage-class": "GLACIER"}, 200),
+            ("PUT", "/other?trace=1", {}, 200),
+            ("PUT", "/k?partNumber=1", {}, 501),
+            ("PUT", "/k?tagging", {}, 501),
+            ("DELETE", "/k?futureSubresource", {}, 501),
+        ):
+            reply = s3test.request(method, f"/{self.bucket}{target}", headers)
+            self.assertEqual(reply.status, status, target)
+        self.assertEqual(self.get("k"), b"v")
+
+    def test_replies_have_what_clients_read(self):
+        first = self.put("empty")["ResponseMetadata"]["RequestId"]
+        reply = s3test.request("GET", f"/{self.bucket}/empty", {"Range": "bytes=0-9"})
+        self.assertIn(b"<ActualObjectSize>0<", reply.body)
+        self.assertIn(f"<RequestId>{reply.headers['x-amz-request-id']}<".encode(), reply.body)
+        self.assertNotEqual(first, reply.headers["x-amz-request-id"])
+        self.assertEqual(self.s3.list_objects(Bucket=self.bucket)["Contents"][0]["LastModified"],
+                         self.s3.head_object(Bucket=self.bucket, Key="empty")["LastModified"])
+        with self.refused("NoSuchUpload"):
+            self.s3.complete_multipart_upload(
+                Bucket=self.bucket, Key="k", UploadId="0" * 32,
+                MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": "lost"}]})
+        url = self.s3.generate_presigned_url("get_object", {"Bucket": self.bucket, "Key": "empty"})
+        form = "POST", f"/{self.bucket}", b"", {"Content-Type": "multipart/form-data; boundary=b"}
+        for request, status in (("GET", url), 200), (form, 501):
+            with contextlib.closing(s3test.connect()) as connection:
+                connection.request(*request)
+                self.assertEqual(connection.getresponse().status, status)
 
     def test_headers(self):
         for options in (

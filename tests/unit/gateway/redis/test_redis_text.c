@@ -74,8 +74,17 @@ static void patterns(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-        if (redis_matches(bytes_of(cases[i].pattern), bytes_of(cases[i].text)) != cases[i].matches)
+        if (redis_matches(bytes_of(cases[i].pattern), bytes_of(cases[i].text),
+                          &(size_t){REDIS_MATCH_STEPS}) != cases[i].matches)
             fail_msg("'%s' on '%s'", cases[i].pattern, cases[i].text);
+}
+
+static void a_match_stops_when_its_steps_are_spent(void **)
+{
+    size_t steps = 100;
+
+    assert_false(redis_matches(bytes_of("*[a][a][a][a]b"), bytes_of("aaaaaaaaaaaaaaab"), &steps));
+    assert_int_equal(steps, 0);
 }
 
 static void failures_have_no_code_that_makes_clients_retry(void **state)
@@ -96,6 +105,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(integers),
         cmocka_unit_test(patterns),
+        cmocka_unit_test(a_match_stops_when_its_steps_are_spent),
         cmocka_unit_test(failures_have_no_code_that_makes_clients_retry),
     };
 
