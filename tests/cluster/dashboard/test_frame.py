@@ -73,6 +73,27 @@ class Frame(Case):
         self.see("Sign in", "h1")
         self.assertEqual(self.driver.execute_script("return sessionStorage.length"), 0)
 
+    def test_signing_out_holds_in_every_tab_and_at_the_gateway(self):
+        def secret():
+            return self.driver.execute_script("return sessionStorage['sherd.authorization']")
+
+        self.sign_in(address="keys")
+        first, secrets = self.driver.current_window_handle, [secret()]
+        self.driver.execute_script("window.open(location.href)")  # It copies the tab's storage.
+        self.driver.switch_to.new_window("tab")
+        self.sign_in(address="keys")
+        secrets.append(secret())
+        self.assertEqual([fetch("v1/settings", Authorization=s)[0] for s in secrets], [200, 200])
+        self.driver.switch_to.window(first)
+        self.click("Sign out")
+        for tab in set(self.driver.window_handles) - {first}:
+            self.driver.switch_to.window(tab)
+            self.see("Sign in", "h1")
+            self.assertIsNone(secret())
+            self.driver.close()
+        self.driver.switch_to.window(first)
+        self.until(lambda: {fetch("v1/settings", Authorization=s)[0] for s in secrets} == {401})
+
     def test_a_token_signs_in_until_its_user_is_revoked(self):
         add_user("guest", "reader")
         self.open()
@@ -155,7 +176,8 @@ class Frame(Case):
             self.check_looks("gateway-gone")
         finally:
             local_cluster("up", "--gateway")
-        self.gone(".stale")
+        self.see("The session has ended", ".signin")
+        self.sign_in()
         self.see("Healthy", ".health h2")
 
     def test_a_gateway_that_hangs_does_not_look_healthy(self):

@@ -105,7 +105,7 @@ class Key(Case):
         self.click("Edit")
         self.find("textarea").send_keys(" mine")
         sherd("user", "revoke", "leaver")
-        self.find(".failure")  # The shards are polled, so they notice first.
+        self.until(lambda: self.click("Refresh") or self.all(".failure"))
         self.click("Save")
         self.see("Copy your text", "form .failure")
         self.assertEqual(self.find("textarea").get_property("value"), "first mine")
@@ -149,9 +149,26 @@ class Key(Case):
         self.assertCountEqual(self.text(".shards strong").split("\n"), ["Node 0", "Node 1", "Node 2"])
         local_cluster("stop", 2)
         try:
-            self.see("It does not survive another failure")
+            self.refresh_until("It does not survive another failure")
             self.see("2 of 3 shards held")
             self.check_looks("key-degraded")
         finally:
             local_cluster("start", 2)
-        self.see("It survives the loss of 1 node")
+        self.refresh_until("It survives the loss of 1 node")
+
+    def refresh_until(self, text):
+        def shows_it():
+            self.click("Refresh")
+            self.gone(".loading")
+            return text in self.text()
+        self.until(shows_it, text)
+
+    def test_an_idle_page_reads_nothing(self):
+        put("idle", b"value")
+        self.show("idle")
+        self.see("It survives")
+        count = "return performance.getEntriesByType('resource').length"
+        before = self.driver.execute_script(count)
+        self.driver.execute_async_script(
+            "document.dispatchEvent(new Event('visibilitychange')); setTimeout(arguments[0], 4000)")
+        self.assertEqual(self.driver.execute_script(count), before)

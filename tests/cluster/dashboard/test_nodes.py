@@ -106,6 +106,20 @@ class Nodes(Case):
         self.click("Start node 2")
         self.see("4 up")
 
+    def test_a_stop_that_has_become_unsafe_is_asked_again(self):
+        self.sign_in(address="nodes")
+        self.click("Stop node 1")
+        self.see("Safe", "dialog")
+        local_cluster("stop", 2)
+        self.click("Stop")
+        self.see("the forecast has changed", "dialog")
+        self.see("Already down: node 2", "dialog")
+        self.assertFalse(self.named("Stop")[0].is_enabled())
+        self.assertTrue(member(1)["up"])
+        self.click("Cancel")
+        self.click("Start node 2")
+        self.see("4 up")
+
     def test_starts_nodes_when_all_are_down(self):
         self.sign_in(address="nodes")
         self.see("4 up")

@@ -1,10 +1,14 @@
-// Requests to the gateway's HTTP API, with the secret of the user who signed in. The secret is kept
-// for this tab only, and is never a cookie, so no other page can make the browser send it.
+// Requests to the gateway's HTTP API, with the token of the user's session. The token is kept for
+// this tab only, and is never a cookie, so no other page can make the browser send it. The password
+// is not kept at all, because a browser copies a tab's storage along with the tab.
 
 const SECRET = "sherd.authorization";
+// It changes in the local storage at each sign-out. A tab remembers the value that it signed in under.
+const SIGN_OUT = "sherd.sign-out";
 const TIMEOUT_MS = 60000;
 
-// It fires "refused", with the ApiError as `detail`, when the gateway answers 401.
+// It fires "refused", with the ApiError as `detail`, when the gateway answers 401 or another tab
+// has signed out.
 export const events = new EventTarget();
 
 export class ApiError extends Error {
@@ -17,9 +21,9 @@ export class ApiError extends Error {
   }
 }
 
-export function setAuthorization(header) {
-  if (header) sessionStorage.setItem(SECRET, header);
-  else sessionStorage.removeItem(SECRET);
+export function forgetSession() {
+  sessionStorage.removeItem(SECRET);
+  sessionStorage.removeItem(SIGN_OUT);
 }
 
 export function hasAuthorization() {
@@ -39,7 +43,7 @@ async function errorOf(response) {
 }
 
 // Returns the Response if its status is 2xx, and throws an ApiError otherwise.
-export async function request(method, path, { query, json, body, headers, signal, timeoutMs } = {}) {
+export async function request(method, path, { query, json, body, headers, signal, timeoutMs, keepalive } = {}) {
   const authorization = sessionStorage.getItem(SECRET);
   const timeout = AbortSignal.timeout(timeoutMs ?? TIMEOUT_MS);
   let response;
@@ -54,6 +58,7 @@ export async function request(method, path, { query, json, body, headers, signal
         ...headers,
       },
       cache: "no-store",
+      keepalive,
       signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
     });
   } catch (error) {
@@ -77,4 +82,34 @@ export async function call(method, path, options) {
 
 export function get(path, options) {
   return call("GET", path, options);
+}
+
+// Exchanges an Authorization header for a session at the gateway.
+export async function openSession(header) {
+  const { token } = await call("POST", "/v1/session", { headers: { Authorization: header } });
+  sessionStorage.setItem(SECRET, `Bearer ${token}`);
+  sessionStorage.setItem(SIGN_OUT, localStorage.getItem(SIGN_OUT) ?? "");
+}
+
+// Forgets the token at once, and throws if the gateway may still accept it.
+async function endSession() {
+  const ending = request("DELETE", "/v1/session", { keepalive: true });
+  forgetSession();
+  await ending.catch((error) => {
+    if (error.status !== 401) throw error;
+  });
+}
+
+export function endAllSessions() {
+  localStorage.setItem(SIGN_OUT, `${Date.now()} ${Math.random()}`);
+  return endSession();
+}
+
+// A tab that was not running at a sign-out, such as one that is restored, learns of it as it starts.
+export function followSignOut() {
+  const latest = localStorage.getItem(SIGN_OUT) ?? "";
+  if (!hasAuthorization() || sessionStorage.getItem(SIGN_OUT) === latest) return;
+  endSession().catch(() => {}); // The tab that signed out tells the user if the gateway is gone.
+  const error = new ApiError(401, "UNAUTHORIZED", "you have signed out in another tab");
+  events.dispatchEvent(new CustomEvent("refused", { detail: error }));
 }

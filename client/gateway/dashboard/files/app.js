@@ -1,7 +1,7 @@
 // The frame: it signs in, draws the navigation, and shows the page that the address names.
 // An address is #/PAGE?PARAMETERS, and only ever shows something: other sites may link to it.
 
-import { events, get, hasAuthorization, setAuthorization } from "./api.js";
+import { endAllSessions, events, followSignOut, forgetSession, get, hasAuthorization } from "./api.js";
 import { closeDialogs, dialog } from "./dialog.js";
 import { fill, h } from "./dom.js";
 import { Page } from "./page.js";
@@ -111,28 +111,40 @@ function begin(newSession) {
   showPage();
 }
 
-function signOut(reason) {
+function askToSignIn(reason) {
   closePage();
   session = null;
-  setAuthorization(null);
+  forgetSession();
   document.title = "Sign in · sherd";
   showSignIn(app, reason, begin);
 }
 
+async function signOut() {
+  const ending = endAllSessions();
+  askToSignIn();
+  await ending.catch((error) => {
+    const text = `This browser has signed out, but the gateway has not confirmed it: ${error.message}`;
+    if (!session) askToSignIn(new Error(text));
+  });
+}
+
 async function start() {
+  followSignOut();
   fill(app, h("main", loading()));
   try {
     begin(await get("/v1/session"));
   } catch (error) {
-    if (error.status === 401) signOut(hasAuthorization() && error);
+    if (error.status === 401) askToSignIn(hasAuthorization() && error);
     else fill(app, h("main", failure(error, start)));
   }
 }
 
 // The form would replace an editor, and with it the only copy of what the user has typed.
 events.addEventListener("refused", (event) => {
-  if (session && !page?.hasUnsavedWork()) signOut(event.detail);
+  if (session && !page?.hasUnsavedWork()) askToSignIn(event.detail);
 });
+window.addEventListener("storage", followSignOut);
+window.addEventListener("pageshow", followSignOut);
 window.addEventListener("hashchange", async (event) => {
   if (session && !await leave(showPage)) history.replaceState(null, "", event.oldURL);
 });

@@ -9,7 +9,6 @@ import { shardsOf } from "./shards.js";
 import { card, empty, facts, failure, heading, link, load, toast } from "./ui.js";
 import { deleteValue, readValue, readWhole } from "./values.js";
 
-const SHARDS_MS = 3000;
 const DOWNLOAD_MS = 60000; // in which the browser must have begun to save a blob
 
 function explained(error) {
@@ -30,7 +29,7 @@ function properties(value) {
 
 class KeyView {
   constructor(page, ns, key) {
-    Object.assign(this, { page, ns, key, box: h("div.stack", { tabindex: -1 }), shards: h("div") });
+    Object.assign(this, { page, ns, key, box: h("div.stack", { tabindex: -1 }) });
   }
 
   show() {
@@ -53,10 +52,13 @@ class KeyView {
     this.show();
   }
 
+  // To ask where a value is counts as a read for its tenant, so the card never refreshes by itself.
   shardsCard() {
-    if (this.refreshShards) this.refreshShards();
-    else this.refreshShards = this.page.live(this.shards, SHARDS_MS, () => shardsOf(this.page, this.ns, this.key));
-    return card("Shards", this.shards);
+    const box = h("div.stack");
+    const refresh = () => load(box, () => shardsOf(this.page, this.ns, this.key));
+    refresh();
+    return h("section.card",
+      h("div.row.apart", h("h2", "Shards"), h("button", { onclick: refresh }, "Refresh")), box);
   }
 
   valueCard(value) {

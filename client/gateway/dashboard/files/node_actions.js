@@ -44,19 +44,40 @@ export async function forecastZone(page, zone) {
   await dialog({ title: `If ${zone} fails`, body: outage(forecast) });
 }
 
+// What the user agrees to. Sizes are left out, because they change with every write.
+function gist(forecast) {
+  return JSON.stringify([forecast.safe, forecast.already_down, forecast.keeper_remains,
+    forecast.namespaces.map((ns) => [ns.name, ns.at_once, ns.later])]);
+}
+
+// The dialog may have been open for long, so the node is stopped only if its forecast still holds.
 export async function stop(page, node) {
-  const forecast = await page.get("/v1/whatif/stop", { nodes: node.id });
-  const isDone = await dialog({
-    title: `Stop node ${node.id}?`,
-    body: [outage(forecast), field("How", h("select", { name: "how" },
-      h("option", { value: "stop" }, "Shut it down cleanly"),
-      h("option", { value: "kill" }, "Kill it, as in a crash")))],
-    action: "Stop",
-    danger: true,
-    typed: !forecast.safe && `node ${node.id}`,
-    submit: (form) => post(node, form.get("how")),
-  });
-  if (isDone) toast(`Node ${node.id} has stopped.`);
+  const ask = () => page.get("/v1/whatif/stop", { nodes: node.id });
+  let latest = await ask();
+  let how = "stop";
+  for (let hasChanged = false; ; hasChanged = true) {
+    const shown = latest;
+    const isConfirmed = await dialog({
+      title: `Stop node ${node.id}?`,
+      body: [
+        hasChanged && notice("warn", "The node was not stopped, because the forecast has changed."),
+        outage(shown),
+        field("How", h("select", { name: "how", value: how },
+          h("option", { value: "stop" }, "Shut it down cleanly"),
+          h("option", { value: "kill" }, "Kill it, as in a crash")))],
+      action: "Stop",
+      danger: true,
+      typed: !shown.safe && `node ${node.id}`,
+      submit: async (form) => {
+        how = form.get("how");
+        latest = await ask();
+        if (gist(latest) === gist(shown)) await post(node, how);
+      },
+    });
+    if (!isConfirmed) return;
+    if (gist(latest) === gist(shown)) break;
+  }
+  toast(`Node ${node.id} has stopped.`);
 }
 
 export async function start(page, node) {

@@ -1,6 +1,6 @@
 // The sign-in form. It takes a user's name and password, or a token.
 
-import { get, setAuthorization } from "./api.js";
+import { get, openSession } from "./api.js";
 import { fill, h } from "./dom.js";
 import { failure, field, notice } from "./ui.js";
 
@@ -54,10 +54,8 @@ export function showSignIn(box, ended, done) {
     form.ariaBusy = "true";
     fill(problem);
     try {
-      const header = authorization(form);
-      const session = await get("/v1/session", { headers: { Authorization: header } });
-      setAuthorization(header);
-      done(session);
+      await openSession(authorization(form));
+      done(await get("/v1/session"));
     } catch (error) {
       fill(problem, failure(error));
     }
