@@ -50,6 +50,12 @@ enum sherd_account_action {
     SHERD_ACCOUNT_RENEW,  /* tenant, prices -> the tenant */
     SHERD_ACCOUNT_CREDIT, /* tenant, amount, reference -> the tenant */
     SHERD_ACCOUNT_SETTLE, /* tenant, or none for all -> {"tenants": [...]} */
+    /* -> the state. The ledger's namespace exists, and the accountant leaves it alone until the
+     * next command. CONFLICT: the cluster has a ledger. */
+    SHERD_ACCOUNT_BEGIN_RESTORE,
+    /* namespaces, as "NAME=NUMBER" by the ledger's numbers -> the state. The accountant continues
+     * the ledger that is in its namespace now. */
+    SHERD_ACCOUNT_END_RESTORE,
     SHERD_ACCOUNT_ACTIONS,
 };
 

@@ -144,7 +144,8 @@ static enum sherd_outcome open_books(struct sherd_accountant *a)
     a->are_users_limited = a->is_at_rest = false;
     a->priced_us = sherd_clock_now_us();
     if (outcome == SHERD_OK) atomic_store(&a->config.desk->is_ledger_abandoned, false);
-    if (outcome == SHERD_LOST) warn(a, "the ledger is damaged", a->journal.damage);
+    if (outcome == SHERD_LOST && !a->journal.is_being_restored)
+        warn(a, "the ledger is damaged", a->journal.damage);
     return outcome;
 }
 
@@ -253,7 +254,8 @@ static bool store_command(struct sherd_accountant *a, struct sherd_account_job *
 static bool put_into_force(struct sherd_accountant *a, struct sherd_account_job *job)
 {
     bool changes_map = changes_lists(job) || job->request.action == SHERD_ACCOUNT_ON ||
-                       job->request.action == SHERD_ACCOUNT_OFF;
+                       job->request.action == SHERD_ACCOUNT_OFF ||
+                       job->request.action == SHERD_ACCOUNT_END_RESTORE;
 
     a->is_at_rest = false;
     grant_budgets(a, COMMAND_PATIENCE_MS);
@@ -300,6 +302,57 @@ static void turn_off_without_books(struct sherd_accountant *a, struct sherd_acco
     }
     atomic_store(&a->config.desk->is_ledger_abandoned, true);
     sherd_views_answer(a->journal.books, NULL, job);
+}
+
+/* Restores. `opened` is what open_books() has said. */
+
+static void begin_restore(struct sherd_accountant *a, struct sherd_account_job *job,
+                          enum sherd_outcome opened)
+{
+    if (opened == SHERD_LOST && a->journal.is_being_restored)
+        opened = SHERD_OK;
+    else if (opened == SHERD_LOST || (opened == SHERD_OK && a->journal.books->blocks != 0))
+        sherd_account_job_fail(job, SHERD_CONFLICT, "this cluster has a ledger of its own");
+    else if (opened == SHERD_OK)
+        opened = sherd_journal_begin_restore(&a->journal);
+    if (job->outcome != SHERD_OK) return;
+    if (opened == SHERD_OK)
+        sherd_views_answer(a->journal.books, NULL, job);
+    else
+        sherd_account_job_fail_storage(job, opened);
+}
+
+static enum sherd_outcome adopt_ledger(struct sherd_accountant *a, struct sherd_account_job *job)
+{
+    enum sherd_outcome outcome = sherd_journal_load_restored(&a->journal);
+    const struct sherd_books *books = a->journal.books;
+
+    if (outcome == SHERD_OK && books->blocks != 0 &&
+        !sherd_books_has_command(books, job->request.id)) {
+        sherd_meters_read(a->meters, books, COMMAND_PATIENCE_MS);
+
+        struct sherd_cluster_use use = sherd_meters_use(a->meters);
+
+        if (!sherd_commands_adopt(sherd_journal_begin(&a->journal), map_of(a), &use, job))
+            return job->outcome;
+        outcome = commit(a, SHERD_CHARGES_ALL);
+    }
+    /* A damaged ledger is then dealt with like any other. */
+    if (outcome == SHERD_LOST) sherd_journal_end_restore(&a->journal);
+    return outcome == SHERD_OK ? sherd_journal_end_restore(&a->journal) : outcome;
+}
+
+static void end_restore(struct sherd_accountant *a, struct sherd_account_job *job,
+                        enum sherd_outcome opened)
+{
+    if (opened == SHERD_LOST && a->journal.is_being_restored) opened = adopt_ledger(a, job);
+    if (opened == SHERD_OK) {
+        atomic_store(&a->config.desk->is_ledger_abandoned, false);
+        if (put_into_force(a, job)) sherd_views_answer(a->journal.books, NULL, job);
+        return;
+    }
+    sherd_journal_forget(&a->journal);
+    if (job->outcome == SHERD_OK) sherd_account_job_fail_storage(job, opened);
 }
 
 /* Jobs */
@@ -373,11 +426,20 @@ static void serve(struct sherd_accountant *a, struct sherd_account_job *job)
 
     enum sherd_outcome outcome = open_books(a);
 
-    if (outcome == SHERD_NO_NAMESPACE && action == SHERD_ACCOUNT_ON)
+    if (outcome == SHERD_NO_NAMESPACE &&
+        (action == SHERD_ACCOUNT_ON || action == SHERD_ACCOUNT_BEGIN_RESTORE))
         outcome = create_ledger(a, job);
     if (job->outcome != SHERD_OK) return;
-    if (outcome == SHERD_LOST && action == SHERD_ACCOUNT_OFF)
+    if (action == SHERD_ACCOUNT_BEGIN_RESTORE)
+        begin_restore(a, job, outcome);
+    else if (action == SHERD_ACCOUNT_END_RESTORE)
+        end_restore(a, job, outcome);
+    else if (outcome == SHERD_LOST && action == SHERD_ACCOUNT_OFF)
         turn_off_without_books(a, job);
+    else if (outcome == SHERD_LOST && a->journal.is_being_restored)
+        sherd_account_job_fail(job, SHERD_CONFLICT,
+                               "the ledger is being restored; if that restore has failed, run it "
+                               "again");
     else if (outcome != SHERD_OK && outcome != SHERD_NO_NAMESPACE)
         sherd_account_job_fail_storage(job, outcome);
     else if (fits_terms(a->journal.books, job))

@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 struct command {
@@ -314,14 +315,99 @@ static bool find_tenant(struct command *c)
     return c->tenant != 0;
 }
 
+static bool begin(const struct command *c)
+{
+    struct sherd_ledger_entry entry = {.kind = SHERD_ENTRY_COMMAND, .command.id = c->request->id};
+
+    strlcpy(entry.command.user, c->job->rights.name, sizeof(entry.command.user));
+    return add(c, &entry);
+}
+
+/* A restored ledger */
+
+static bool drop(const struct command *c, uint16_t ns)
+{
+    return add(c, &(struct sherd_ledger_entry){.kind = SHERD_ENTRY_DROP, .drop.id = ns});
+}
+
+static bool set_owner(const struct command *c, uint16_t node, uint16_t tenant)
+{
+    const struct sherd_ledger_entry entry = {
+        .kind = SHERD_ENTRY_OWNER, .owner = {node, tenant}
+    };
+
+    return c->books->nodes[node].owner == tenant || add(c, &entry);
+}
+
+/* The numbers in the books may be those of other namespaces and nodes here. */
+static bool forget_cluster(const struct command *c)
+{
+    bool ok = true;
+
+    while (ok && c->books->namespace_count > 0)
+        ok = drop(c, c->books->namespaces[0].id);
+    for (uint16_t node = 0; ok && node < SHERD_NODES_MAX; node++) {
+        while (ok && c->books->nodes[node].reading_count > 0)
+            ok = drop(c, c->books->nodes[node].readings[0].ns);
+        ok = ok && set_owner(c, node, 0);
+    }
+    return ok;
+}
+
+/* The namespace that has the name which went with this number, or NULL. */
+static const struct sherd_namespace *find_successor(const struct command *c, uint16_t id)
+{
+    struct sherd_bytes list = c->request->namespaces;
+    char item[SHERD_LEDGER_NAME_BYTES];
+
+    while (next_name(&list, item)) {
+        char *sign = strchr(item, '=');
+
+        if (!sign || strtoul(sign + 1, NULL, 10) != id) continue;
+        memset(sign, 0, strlen(sign));
+
+        const struct sherd_namespace *ns = sherd_namespaces_named(&c->map->namespaces, item);
+
+        return ns && ns->k != 0 && ns->strategy != SHERD_STRATEGY_RAFT &&
+                       strcmp(item, SHERD_LEDGER_NAMESPACE) != 0
+                   ? ns
+                   : NULL;
+    }
+    return NULL;
+}
+
+bool sherd_commands_adopt(struct sherd_draft *draft, const struct sherd_map *map,
+                          const struct sherd_cluster_use *use, struct sherd_account_job *job)
+{
+    const struct command c = {draft, draft->books, map, job, &job->request, 0};
+    struct sherd_ledger_assignment assigned[SHERD_NAMESPACES_MAX];
+    uint16_t owners[SHERD_NODES_MAX];
+    uint32_t count = c.books->namespace_count;
+
+    memcpy(assigned, c.books->namespaces, sizeof(assigned));
+    for (uint16_t node = 0; node < SHERD_NODES_MAX; node++)
+        owners[node] = c.books->cluster == map->cluster ? c.books->nodes[node].owner : 0;
+
+    bool ok = begin(&c) && forget_cluster(&c);
+
+    if (ok) sherd_charges_enter(draft, use, SHERD_CHARGES_ALL);
+    for (uint32_t i = 0; ok && i < count; i++) {
+        const struct sherd_namespace *ns = find_successor(&c, assigned[i].id);
+
+        ok = !ns || assign_namespace(&c, ns->id, assigned[i].tenant);
+    }
+    for (uint16_t node = 0; ok && node < SHERD_NODES_MAX; node++)
+        ok = set_owner(&c, node, owners[node]);
+    if (ok) sherd_charges_enter(draft, use, SHERD_CHARGES_ESCROW);
+    return ok;
+}
+
 bool sherd_commands_enter(struct sherd_draft *draft, const struct sherd_map *map,
                           struct sherd_account_job *job)
 {
     struct command c = {draft, draft->books, map, job, &job->request, 0};
-    struct sherd_ledger_entry entry = {.kind = SHERD_ENTRY_COMMAND, .command.id = job->request.id};
 
-    strlcpy(entry.command.user, job->rights.name, sizeof(entry.command.user));
-    if (!add(&c, &entry)) return false;
+    if (!begin(&c)) return false;
     switch (job->request.action) {
     case SHERD_ACCOUNT_ON: return turn_on(&c);
     case SHERD_ACCOUNT_OFF: return turn_off(&c);

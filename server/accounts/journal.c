@@ -10,6 +10,8 @@
 
 enum { CHECKPOINT_EVERY = 64 }; /* blocks */
 
+static const char restore_marker[] = "R"; /* as in any namespace that is being restored */
+
 int sherd_journal_init(struct sherd_journal *j, const struct sherd_ledger_store *store,
                        uint16_t node)
 {
@@ -142,7 +144,7 @@ static enum sherd_outcome read_authority(struct sherd_journal *j)
     return SHERD_LOST;
 }
 
-enum sherd_outcome sherd_journal_load(struct sherd_journal *j)
+enum sherd_outcome sherd_journal_load_restored(struct sherd_journal *j)
 {
     sherd_journal_forget(j);
     make_own_key(j);
@@ -152,6 +154,39 @@ enum sherd_outcome sherd_journal_load(struct sherd_journal *j)
     if (outcome == SHERD_OK) outcome = read_blocks(j);
     if (outcome == SHERD_OK) outcome = read_authority(j);
     j->is_loaded = outcome == SHERD_OK;
+    return outcome;
+}
+
+static enum sherd_outcome run_on_marker(const struct sherd_journal *j, enum sherd_op_kind kind)
+{
+    struct sherd_op op = {.kind = kind};
+
+    sherd_ledger_store_run(j->store, restore_marker, &op);
+    sherd_value_fini(&op.result);
+    return op.outcome;
+}
+
+enum sherd_outcome sherd_journal_load(struct sherd_journal *j)
+{
+    enum sherd_outcome outcome = run_on_marker(j, SHERD_OP_GET);
+
+    j->is_being_restored = outcome == SHERD_OK;
+    if (outcome == SHERD_NOT_FOUND || outcome == SHERD_LOST) return sherd_journal_load_restored(j);
+    sherd_journal_forget(j);
+    return j->is_being_restored ? SHERD_LOST : outcome;
+}
+
+enum sherd_outcome sherd_journal_begin_restore(struct sherd_journal *j)
+{
+    sherd_journal_forget(j);
+    return run_on_marker(j, SHERD_OP_SET);
+}
+
+enum sherd_outcome sherd_journal_end_restore(struct sherd_journal *j)
+{
+    enum sherd_outcome outcome = run_on_marker(j, SHERD_OP_DELETE);
+
+    j->is_being_restored = outcome != SHERD_OK;
     return outcome;
 }
 

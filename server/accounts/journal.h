@@ -17,6 +17,7 @@ struct sherd_journal {
     uint16_t node; /* the accountant's */
 
     bool is_loaded;
+    bool is_being_restored; /* by the last load */
     struct sherd_books *books;
     struct sherd_draft draft;
     struct sherd_ledger_keys authority, own;
@@ -29,8 +30,15 @@ int sherd_journal_init(struct sherd_journal *j, const struct sherd_ledger_store 
                        uint16_t node);
 void sherd_journal_fini(struct sherd_journal *j);
 
-/* Reads the checkpoint and the blocks after it. LOST: the ledger is damaged, as `damage` says. */
+/* Reads the checkpoint and the blocks after it. LOST: the ledger is damaged, as `damage` says, or
+ * is being restored. */
 enum sherd_outcome sherd_journal_load(struct sherd_journal *j);
+
+/* From the first of these calls to the last, no accountant loads the ledger, except by the second.
+ * So none continues a ledger of which only a part is there, or that is still another cluster's. */
+enum sherd_outcome sherd_journal_begin_restore(struct sherd_journal *j);
+enum sherd_outcome sherd_journal_load_restored(struct sherd_journal *j);
+enum sherd_outcome sherd_journal_end_restore(struct sherd_journal *j);
 
 /* Empties the books, for a cluster that has no ledger. */
 void sherd_journal_forget(struct sherd_journal *j);

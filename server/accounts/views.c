@@ -201,7 +201,7 @@ void sherd_views_answer(const struct sherd_books *books, const struct sherd_name
     uint8_t action = job->request.action;
 
     if (action == SHERD_ACCOUNT_STATE || action == SHERD_ACCOUNT_ON ||
-        action == SHERD_ACCOUNT_OFF) {
+        action == SHERD_ACCOUNT_OFF || action >= SHERD_ACCOUNT_BEGIN_RESTORE) {
         sherd_views_answer_json(job, state_json(books, &job->rights));
         return;
     }
