@@ -120,6 +120,8 @@ enum cli_option {
     CLI_BY_KEY,
     CLI_AUTHORITY,
     CLI_HEAD,
+    CLI_BUCKET,
+    CLI_AS,
 };
 
 /* A set of options, with one bit for each. options.c asserts that it is wide enough. */
@@ -166,6 +168,7 @@ struct cli_options {
     uint64_t price_mib_hour, price_read, price_write, size_bytes;
     bool by_key;
     const char *authority, *head; /* NULL: not given */
+    const char *bucket, *as;      /* NULL: not given */
     bool active;
     bool no_wait;
     const char *mqtt, *mqtt_password_file, *mqtt_ca, *mqtt_cert, *mqtt_key; /* NULL: not given */

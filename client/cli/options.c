@@ -213,6 +213,9 @@ static const struct row {
                        "fail unless this is the ledger's authority"},
     [CLI_HEAD] = {"head", TEXT, FIELD(head), 0, 0, "HASH",
                   "fail unless the ledger has the block with this hash"},
+    [CLI_BUCKET] = {"bucket", TEXT, FIELD(bucket), 0, 0, "NAME",
+                    "only this S3 bucket, beside what its namespace has"},
+    [CLI_AS] = {"as", TEXT, FIELD(as), 0, 0, "NAME", "with --bucket: give the bucket this name"},
 };
 /* clang-format on */
 

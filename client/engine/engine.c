@@ -9,6 +9,7 @@
 
 #include "client/base/clock.h"
 #include "client/base/test_hooks.h"
+#include "client/engine/cluster_key.h"
 #include "client/engine/inspect.h"
 #include "client/engine/map_news.h"
 #include "client/engine/near/near.h"
@@ -73,6 +74,7 @@ struct sherd_engine {
     bool is_polling;
     uint64_t flush_us; /* when something queued must leave */
     char refusal_text[SHERD_REFUSAL_TEXT_SIZE];
+    uint8_t cluster_key[SHERD_CURVE_KEY_SIZE];
 };
 
 /* ---- opening and closing ---- */
@@ -260,7 +262,9 @@ static int init_peers(struct sherd_engine *e, const struct sherd_engine_config *
     e->peers.window_bytes = config->window_bytes ? config->window_bytes : DEFAULT_WINDOW_BYTES;
     e->peers.now_us = sherd_clock_now_us();
     rc = sherd_peers_init(&e->peers, config->zmq_context);
-    return rc < 0 || !config->keys ? rc : sherd_links_use_keys(&e->peers.links, config->keys);
+    if (rc < 0 || !config->keys) return rc;
+    memcpy(e->cluster_key, config->keys->cluster_key, sizeof(e->cluster_key));
+    return sherd_links_use_keys(&e->peers.links, config->keys);
 }
 
 /* Returns false if the name, which may be NULL, does not fit. */
@@ -797,6 +801,11 @@ const char *sherd_engine_refusal_text(struct sherd_engine *e)
 const struct sherd_shortages *sherd_engine_shortages(const struct sherd_engine *e)
 {
     return &e->routing.shortages;
+}
+
+const uint8_t *sherd_engine_cluster_key(const struct sherd_engine *e)
+{
+    return e->peers.links.has_keys ? e->cluster_key : nullptr;
 }
 
 bool sherd_engine_is_slow(const struct sherd_engine *e, uint16_t node)

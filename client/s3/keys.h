@@ -174,6 +174,15 @@ static inline bool s3_key_parse_blob(struct sherd_bytes key, struct s3_group *gr
     return (kind == S3_RECORD_CLAIM || kind == S3_RECORD_PIECE) && s3_fields_are_done(&in);
 }
 
+/* Each byte of an upload's group is a continuation byte of UTF-8, so that no delimiter matches in
+ * it. This makes one of the lowest bits. */
+enum { S3_UPLOAD_GROUP_BITS = 6 };
+
+static inline uint8_t s3_upload_group_byte(uint64_t bits)
+{
+    return (uint8_t)(0x80 | (bits & ((1U << S3_UPLOAD_GROUP_BITS) - 1)));
+}
+
 /* *object_key points into `key`. False: it is not the key of an upload. */
 static inline bool s3_upload_parse_key(struct sherd_bytes key, uint64_t *bucket,
                                        struct sherd_bytes *object_key, struct s3_group *group)

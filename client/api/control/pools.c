@@ -1,7 +1,8 @@
 /* pools.c - what pools there are, and changes of them: the keeper makes these. */
+#include "client/api/control/pools.h"
+
 #include <bsd/string.h>
 #include <errno.h>
-#include <sherd/pools.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -10,7 +11,6 @@
 #include "client/api/control/judged_change.h"
 #include "client/api/nodes.h"
 #include "coord/membership/nodes.h"
-#include "coord/membership/pools.h"
 
 static const char *const policies[SHERD_POLICIES] = {
     [SHERD_POLICY_RENDEZVOUS] = "rendezvous",   [SHERD_POLICY_ROUND_ROBIN] = "round-robin",
@@ -62,17 +62,23 @@ static bool is_in(const struct sherd_map *map, const void *change)
     return sherd_pool_change_is_in(change, map);
 }
 
+int sherd_pool_change_make(struct sherd_client *c, const struct sherd_pool_change *change,
+                           struct sherd_member_result *out)
+{
+    uint8_t body[SHERD_POOL_CHANGE_BYTES];
+    struct sherd_map_change request = {.kind = SHERD_POOL, .is_in = is_in, .context = change};
+
+    sherd_pool_change_encode(change, body);
+    request.body = (struct sherd_bytes){body, sizeof(body)};
+    return sherd_judged_change_make(c, &request, out);
+}
+
 static int make_change(struct sherd_client *c, uint8_t action, const char *name,
                        const struct sherd_pool_spec *spec, struct sherd_member_result *out)
 {
-    uint8_t body[SHERD_POOL_CHANGE_BYTES];
     struct sherd_pool_change change = {.action = action};
-    struct sherd_map_change request = {.kind = SHERD_POOL, .is_in = is_in, .context = &change};
 
-    if (!take_spec(name, spec, &change, out)) return 0;
-    sherd_pool_change_encode(&change, body);
-    request.body = (struct sherd_bytes){body, sizeof(body)};
-    return sherd_judged_change_make(c, &request, out);
+    return take_spec(name, spec, &change, out) ? sherd_pool_change_make(c, &change, out) : 0;
 }
 
 int sherd_pool_create(struct sherd_client *c, const char *name, const struct sherd_pool_spec *spec,

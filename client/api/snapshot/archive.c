@@ -6,18 +6,20 @@
 
 #include "client/api/client.h"
 #include "client/base/write_all.h"
+#include "client/s3/bucket.h"
 #include "coord/base/bytes.h"
 #include "coord/map/namespace.h"
 
 static const uint8_t magic[] = {'S', 'H', 'E', 'R', 'D', 'B', 'A', 'K'};
 
 enum {
-    VERSION = 1,
+    VERSION = 2,
     HEADER_BYTES = sizeof(magic) + 4,
     HEAD_BYTES = 23, /* of a record */
     CRC_BYTES = 4,
-    RULES_BYTES = SHERD_NS_NAME_SIZE + 30, /* without what only some namespaces have */
-    RULES_BYTES_MAX = RULES_BYTES + 3 + SHERD_NS_ORIGIN_SIZE,
+    RULES_BYTES = SHERD_NS_NAME_SIZE + 30, /* format 1 has this size or the next */
+    ORIGIN_RULES_BYTES = RULES_BYTES + 3 + SHERD_NS_ORIGIN_SIZE,
+    RULES_BYTES_MAX = ORIGIN_RULES_BYTES + SHERD_NS_NAME_SIZE,
     KEY_BYTES_MAX = SHERD_RESERVED_MARK_BYTES + SHERD_RESERVED_KEY_MAX,
     RECORD_BYTES_MAX =
         HEAD_BYTES + KEY_BYTES_MAX + SHERD_ATTRIBUTES_MAX + SHERD_VALUE_MAX + CRC_BYTES,
@@ -44,11 +46,10 @@ static struct sherd_bytes encode_rules(const struct sherd_ns *ns, uint8_t out[RU
     at = sherd_bytes_put(at, (struct sherd_bytes){small, sizeof(small)});
     at = sherd_bytes_put_u32(at, ns->value_max);
     at = sherd_bytes_put_u64(sherd_bytes_put_u64(at, ns->ttl_ms), ns->quota_bytes);
-    if (ns->hot_percent != 0 || ns->origin[0] != '\0' || ns->search) {
-        at = sherd_bytes_put_u8(sherd_bytes_put_u8(at, ns->hot_percent), (uint8_t)ns->write);
-        at = sherd_bytes_put(at, (struct sherd_bytes){ns->origin, sizeof(ns->origin)});
-        at = sherd_bytes_put_u8(at, ns->search);
-    }
+    at = sherd_bytes_put_u8(sherd_bytes_put_u8(at, ns->hot_percent), (uint8_t)ns->write);
+    at = sherd_bytes_put(at, (struct sherd_bytes){ns->origin, sizeof(ns->origin)});
+    at = sherd_bytes_put_u8(at, ns->search);
+    at = sherd_bytes_put(at, (struct sherd_bytes){ns->pool, sizeof(ns->pool)});
     return (struct sherd_bytes){out, (size_t)(at - out)};
 }
 
@@ -149,7 +150,8 @@ static int read_header(struct sherd_archive_reader *r)
     if (!sherd_bytes_has_prefix(sherd_bytes_take(&in, sizeof(magic)),
                                 (struct sherd_bytes){magic, sizeof(magic)}))
         return refuse(r, "is no backup of sherd");
-    if (sherd_bytes_take_u32(&in) != VERSION) {
+    r->format = sherd_bytes_take_u32(&in);
+    if (r->format == 0 || r->format > VERSION) {
         r->error = "has a format that this version of sherd does not know";
         return -ENOTSUP;
     }
@@ -169,7 +171,8 @@ static bool decode_rules(struct sherd_bytes data, struct sherd_ns *ns)
 {
     struct sherd_bytes_reader in = sherd_bytes_read(data);
 
-    if (data.size != RULES_BYTES && data.size != RULES_BYTES_MAX) return false;
+    if (data.size != RULES_BYTES && data.size != ORIGIN_RULES_BYTES && data.size != RULES_BYTES_MAX)
+        return false;
     sherd_bytes_put((uint8_t *)ns->name, sherd_bytes_take(&in, sizeof(ns->name)));
     ns->k = take_at_most(&in, SHERD_SLOTS_MAX);
     ns->m = take_at_most(&in, SHERD_SLOTS_MAX);
@@ -184,12 +187,16 @@ static bool decode_rules(struct sherd_bytes data, struct sherd_ns *ns)
     ns->value_max = sherd_bytes_take_u32(&in);
     ns->ttl_ms = sherd_bytes_take_u64(&in);
     ns->quota_bytes = sherd_bytes_take_u64(&in);
-    if (data.size == RULES_BYTES_MAX) {
+    if (data.size >= ORIGIN_RULES_BYTES) {
         ns->hot_percent = take_at_most(&in, 100);
         ns->write = (enum sherd_ns_write)take_at_most(&in, SHERD_NS_WRITE_BEHIND);
         sherd_bytes_put((uint8_t *)ns->origin, sherd_bytes_take(&in, sizeof(ns->origin)));
         sherd_bytes_require(&in, ns->origin[sizeof(ns->origin) - 1] == '\0');
         ns->search = take_at_most(&in, 1);
+    }
+    if (data.size == RULES_BYTES_MAX) {
+        sherd_bytes_put((uint8_t *)ns->pool, sherd_bytes_take(&in, sizeof(ns->pool)));
+        sherd_bytes_require(&in, ns->pool[0] == '\0' || sherd_namespace_is_name(ns->pool));
     }
     return !in.broken && ns->name[sizeof(ns->name) - 1] == '\0' &&
            sherd_namespace_is_name(ns->name);
@@ -205,7 +212,8 @@ static bool take_namespace(struct sherd_archive_reader *r, struct sherd_archive_
         place++;
     if (place != record->ns || place == SHERD_NS_MAX || (place == r->ns_count) != (r->begins == 0))
         return false;
-    if (place == r->ns_count) r->ns_count++;
+    if (place == r->ns_count)
+        r->has_only_rules[r->ns_count++] = record->size == SHERD_ARCHIVE_ONLY_RULES;
     r->namespaces[place] = ns;
     record->rules = &r->namespaces[place];
     return true;
@@ -215,7 +223,7 @@ static bool take_key(struct sherd_archive_reader *r, const struct sherd_archive_
 {
     bool is_large = record->size > SHERD_VALUE_MAX;
 
-    if (record->ns >= r->ns_count) return false;
+    if (record->ns >= r->ns_count || r->has_only_rules[record->ns]) return false;
     if (record->key.size == 0) return record->kind == SHERD_ARCHIVE_LOST;
     if (!sherd_client_is_any_key(record->key)) return false;
     if (is_large && sherd_key_is_reserved(record->key)) return false;
@@ -246,6 +254,15 @@ static bool take_record(struct sherd_archive_reader *r, struct sherd_archive_rec
     case SHERD_ARCHIVE_CANCEL: r->missing = 0; return true;
     case SHERD_ARCHIVE_CHANGES: r->is_in_changes = true; return r->begins > 0;
     case SHERD_ARCHIVE_END: return r->begins > 0;
+    case SHERD_ARCHIVE_CLUSTER:
+    case SHERD_ARCHIVE_SETTING:
+    case SHERD_ARCHIVE_POOL: return r->format > 1 && r->begins == 0;
+    case SHERD_ARCHIVE_USER:
+    case SHERD_ARCHIVE_NUMBERS:
+    case SHERD_ARCHIVE_BUCKET: return r->format > 1 && r->begins > 0;
+    case SHERD_ARCHIVE_LOST_OBJECT:
+        return r->format > 1 && r->begins > 0 && record->ns < r->ns_count &&
+               record->key.size <= S3_OBJECT_KEY_MAX && s3_bucket_is_name(record->data);
     default: return false;
     }
 }

@@ -2,7 +2,8 @@
  *
  * An archive is a header and a stream of records. Each record ends with a checksum of all records
  * so far, so none can be changed, dropped or moved unnoticed. The reader hands out only records
- * that are intact, within all limits, and in their place. */
+ * that are intact, within all limits, and in their place. It does not look into the data of those
+ * that follow END in the list of kinds. */
 #ifndef SHERD_CLIENT_API_SNAPSHOT_ARCHIVE_H
 #define SHERD_CLIENT_API_SNAPSHOT_ARCHIVE_H
 
@@ -19,7 +20,17 @@ enum sherd_archive_kind {
     SHERD_ARCHIVE_LOST = 7,    /* without a key: the namespace has lost partitions */
     SHERD_ARCHIVE_CHANGES = 8, /* keys from here on may override earlier ones */
     SHERD_ARCHIVE_END = 9,
+    /* From format 2 on. state.h encodes the first four. */
+    SHERD_ARCHIVE_CLUSTER = 10, /* the archive is of a whole cluster */
+    SHERD_ARCHIVE_SETTING = 11,
+    SHERD_ARCHIVE_POOL = 12,
+    SHERD_ARCHIVE_USER = 13,
+    SHERD_ARCHIVE_NUMBERS = 14,     /* by which the ledger knows the namespaces */
+    SHERD_ARCHIVE_BUCKET = 15,      /* its record, in an archive without `default` */
+    SHERD_ARCHIVE_LOST_OBJECT = 16, /* its bucket's name is the data */
 };
+
+enum { SHERD_ARCHIVE_ONLY_RULES = 1 }; /* the `size` of a NAMESPACE whose keys are left out */
 
 struct sherd_archive_record {
     enum sherd_archive_kind kind;
@@ -50,11 +61,13 @@ struct sherd_archive_reader {
     int fd;
     const char *error; /* after -EBADMSG or -ENOTSUP: what is wrong ... */
     uint64_t offset;   /* ... with the record at this byte */
-    unsigned begins;   /* BEGIN records so far */
+    uint32_t format;
+    unsigned begins; /* BEGIN records so far */
     bool is_in_changes;
     uint32_t missing; /* bytes of the large value that is under way */
     uint16_t ns_count;
     struct sherd_ns namespaces[SHERD_NS_MAX];
+    bool has_only_rules[SHERD_NS_MAX];
     uint32_t crc;
     uint8_t *buffer;
     size_t at, size;

@@ -8,16 +8,19 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #include "client/api/completion.h"
 #include "client/api/scanner.h"
-#include "client/api/snapshot/dumper.h"
+#include "client/api/snapshot/buckets.h"
+#include "client/api/snapshot/state.h"
 #include "client/base/clock.h"
 #include "coord/base/assert.h"
 #include "coord/wire/account.h"
 
 enum {
     BEGINNINGS_MAX = 6,
+    ENDINGS_MAX = 3, /* for buckets that are deleted just then */
     PAGE_KEYS = 4 * SHERD_DUMPER_KEYS,
     PAUSES_MAX = 8,
     SHORT_PAUSES = 4,
@@ -35,6 +38,7 @@ struct backup {
     bool has_lost_partitions[SHERD_NS_MAX];
     struct sherd_ns listed[SHERD_NS_MAX];
     size_t listed_count;
+    struct sherd_catalog buckets;
     uint64_t instant_ms;
 };
 
@@ -44,7 +48,22 @@ static int write_mark(struct backup *b, enum sherd_archive_kind kind)
                               (struct sherd_archive_record){.kind = kind, .ms = b->instant_ms});
 }
 
+static bool is_of_whole_cluster(const struct backup *b)
+{
+    return b->ledger.options->name_count == 0;
+}
+
+static bool has_accounts(const struct backup *b)
+{
+    return sherd_dumper_has(&b->dumper, SHERD_LEDGER_NAMESPACE);
+}
+
 /* ---- namespaces ---- */
+
+static bool has_keys(const struct backup *b, uint16_t place)
+{
+    return b->dumper.ns_numbers[place] != 0;
+}
 
 static int list_namespaces(struct backup *b)
 {
@@ -56,11 +75,13 @@ static int list_namespaces(struct backup *b)
 
 static int write_rules(struct backup *b, uint16_t place, const struct sherd_ns *ns)
 {
-    return sherd_dumper_write(&b->dumper, (struct sherd_archive_record){
-                                              .kind = SHERD_ARCHIVE_NAMESPACE,
-                                              .ns = place,
-                                              .rules = ns,
-                                          });
+    return sherd_dumper_write(&b->dumper,
+                              (struct sherd_archive_record){
+                                  .kind = SHERD_ARCHIVE_NAMESPACE,
+                                  .ns = place,
+                                  .size = has_keys(b, place) ? 0 : SHERD_ARCHIVE_ONLY_RULES,
+                                  .rules = ns,
+                              });
 }
 
 static const struct sherd_namespace *in_map(const struct backup *b, uint32_t number)
@@ -85,7 +106,13 @@ static int add_namespace(struct backup *b, const struct sherd_ns *ns)
     b->dumper.namespaces[place] = *ns;
     /* The list says MEMORY for any namespace of a cluster without disks. */
     if (rules && rules->tier == SHERD_TIER_DISK) b->dumper.namespaces[place].tier = SHERD_NS_DISK;
-    if (rules && rules->tenant != 0)
+    if (is_of_whole_cluster(b) && ns->kind == SHERD_NS_CACHE) {
+        sherd_ledger_notice(&b->ledger, ns->name,
+                            "a cache is left out unless it is named; the archive has its rules");
+        *number = 0;
+        return write_rules(b, place, &b->dumper.namespaces[place]);
+    }
+    if (rules && rules->tenant != 0 && !sherd_ledger_is_chosen(&b->ledger, SHERD_LEDGER_NAMESPACE))
         sherd_ledger_notice(&b->ledger, ns->name, "the archive has its data, but not its tenant");
     b->ledger.report->namespaces++;
     if (ns->engine == SHERD_NS_RAFT)
@@ -97,33 +124,15 @@ static int add_namespace(struct backup *b, const struct sherd_ns *ns)
     return write_rules(b, place, &b->dumper.namespaces[place]);
 }
 
-static int leave_out_accounts(struct backup *b)
-{
-    static const char why[] = "the ledger is not backed up; save it with 'sherd ledger export'";
-
-    if (b->ledger.options->name_count != 0)
-        return sherd_ledger_fail(&b->ledger, SHERD_BAD_ARGUMENT, "%s", why);
-    sherd_ledger_notice(&b->ledger, SHERD_LEDGER_NAMESPACE, "%s", why);
-    return 0;
-}
-
 static int choose_namespaces(struct backup *b)
 {
     int rc = list_namespaces(b);
 
-    if (rc == 0) rc = sherd_ledger_check_names(&b->ledger, b->listed, b->listed_count, "cluster");
-    for (size_t i = 0; rc == 0 && i < b->listed_count; i++) {
-        const struct sherd_ns *ns = &b->listed[i];
-
-        if (!sherd_ledger_is_chosen(&b->ledger, ns->name)) continue;
-        /* It holds the authority's secret, and its blocks name this cluster's nodes. */
-        if (strcmp(ns->name, SHERD_LEDGER_NAMESPACE) == 0)
-            rc = leave_out_accounts(b);
-        else if (b->ledger.options->name_count == 0 && ns->kind == SHERD_NS_CACHE)
-            sherd_ledger_notice(&b->ledger, ns->name, "a cache is left out unless it is named");
-        else
-            rc = add_namespace(b, ns);
-    }
+    if (rc == 0)
+        rc = sherd_ledger_check_names(&b->ledger, b->listed, b->listed_count, nullptr, "cluster");
+    for (size_t i = 0; rc == 0 && i < b->listed_count; i++)
+        if (sherd_ledger_is_chosen(&b->ledger, b->listed[i].name))
+            rc = add_namespace(b, &b->listed[i]);
     return rc;
 }
 
@@ -138,7 +147,7 @@ static int close_namespaces(struct backup *b)
         for (size_t i = 0; i < b->listed_count; i++)
             if (strcmp(b->listed[i].name, ns->name) == 0) ns = &b->listed[i];
         rc = write_rules(b, place, ns);
-        if (rc == 0 && (ns->lost > 0 || b->has_lost_partitions[place]))
+        if (rc == 0 && has_keys(b, place) && (ns->lost > 0 || b->has_lost_partitions[place]))
             rc = sherd_dumper_write(
                 &b->dumper, (struct sherd_archive_record){.kind = SHERD_ARCHIVE_LOST, .ns = place});
     }
@@ -182,7 +191,8 @@ static int copy_namespace(struct backup *b, uint16_t place)
 {
     uint32_t number = b->dumper.ns_numbers[place];
 
-    b->has_lost_partitions[place] = false;
+    b->has_lost_partitions[place] = b->dumper.has_losses[place] = false;
+    if (!has_keys(b, place)) return 0;
 
     int rc = copy_key_space(b, place, number);
 
@@ -295,7 +305,55 @@ static int copy_changes(struct backup *b)
         "keys change faster than they can be copied; try again with less load");
 }
 
+/* The records of buckets are in `default`, whose writes are followed only if it is in the archive.
+ * So a list from before the instant and one from after it must agree that no bucket was deleted. */
+static int copy_changes_and_buckets(struct backup *b)
+{
+    bool has_lost_one = true;
+    int rc = sherd_buckets_refresh(&b->dumper, &b->buckets, &has_lost_one);
+
+    for (unsigned endings = 0; rc == 0 && endings < ENDINGS_MAX; endings++) {
+        rc = copy_changes(b);
+        if (rc == 0) rc = sherd_buckets_refresh(&b->dumper, &b->buckets, &has_lost_one);
+        if (!has_lost_one) break;
+    }
+    return rc;
+}
+
 /* ---- the whole ---- */
+
+/* It is called before anything is written. A pipe has no permissions that outlast it. */
+static int keep_private(struct backup *b)
+{
+    struct stat status;
+
+    if (fstat(b->dumper.writer.fd, &status) < 0) return -errno;
+    if (S_ISREG(status.st_mode) && (status.st_mode & (S_IRWXG | S_IRWXO)) != 0 &&
+        fchmod(b->dumper.writer.fd, status.st_mode & S_IRWXU) < 0)
+        sherd_ledger_notice(&b->ledger, "", "other users may read the archive's secrets: %s",
+                            strerror(errno));
+    return 0;
+}
+
+static int write_beginning(struct backup *b)
+{
+    int rc = sherd_ledger_is_chosen(&b->ledger, SHERD_LEDGER_NAMESPACE) ? keep_private(b) : 0;
+
+    if (rc == 0) rc = choose_namespaces(b);
+    return rc == 0 && is_of_whole_cluster(b) ? sherd_state_write_layout(&b->dumper) : rc;
+}
+
+/* Users come last, so that the archive has what was revoked meanwhile. */
+static int write_end(struct backup *b)
+{
+    int rc = close_namespaces(b);
+
+    if (rc == 0) rc = sherd_buckets_write(&b->dumper, &b->buckets);
+    if (rc == 0 && has_accounts(b)) rc = sherd_state_write_numbers(&b->dumper);
+    if (rc == 0 && is_of_whole_cluster(b)) rc = sherd_state_write_users(&b->dumper);
+    b->ledger.report->has_secrets = b->ledger.report->users > 0 || has_accounts(b);
+    return rc < 0 ? rc : write_mark(b, SHERD_ARCHIVE_END);
+}
 
 static int copy_all(struct backup *b)
 {
@@ -304,14 +362,14 @@ static int copy_all(struct backup *b)
     if (rc == 0) rc = write_mark(b, SHERD_ARCHIVE_BEGIN);
     for (uint16_t place = 0; rc == 0 && place < b->dumper.ns_count; place++)
         rc = copy_namespace(b, place);
-    if (rc == 0) rc = copy_changes(b);
+    if (rc == 0) rc = copy_changes_and_buckets(b);
     sherd_dumper_reset(&b->dumper);
     return rc;
 }
 
 static int take_backup(struct backup *b)
 {
-    int rc = choose_namespaces(b);
+    int rc = write_beginning(b);
 
     if (rc < 0) return rc;
     for (unsigned beginnings = 1;; beginnings++) {
@@ -328,8 +386,7 @@ static int take_backup(struct backup *b)
         sherd_ledger_notice(&b->ledger, "", "beginning again: node %u cannot tell all its writes",
                             node);
     }
-    if (rc == 0) rc = close_namespaces(b);
-    return rc < 0 ? rc : write_mark(b, SHERD_ARCHIVE_END);
+    return rc < 0 ? rc : write_end(b);
 }
 
 int sherd_backup(struct sherd_client *c, const struct sherd_archive_options *options,
@@ -341,12 +398,13 @@ int sherd_backup(struct sherd_client *c, const struct sherd_archive_options *opt
     *report = (struct sherd_archive_report){0};
     if (!b) return rc < 0 ? rc : -ENOMEM;
     b->client = b->follower.client = b->dumper.client = c;
-    b->ledger = (struct sherd_ledger){.options = options, .report = report};
+    b->ledger = (struct sherd_ledger){.options = options, .report = report, .names_objects = true};
     b->follower.ledger = b->dumper.ledger = &b->ledger;
     b->dumper.follower = &b->follower;
     b->dumper.writer.fd = options->fd;
     rc = sherd_ledger_end(&b->ledger, take_backup(b));
     sherd_archive_writer_fini(&b->dumper.writer);
+    sherd_catalog_fini(&b->buckets);
     free(b);
     return rc;
 }

@@ -4,9 +4,10 @@
 #include <sherd/async.h>
 #include <sys/param.h>
 
+#include "client/s3/keys.h"
 #include "coord/wire/receipt.h"
 
-enum { BATCH_BYTES = 16 << 20, READ_RETRIES = 3 };
+enum { BATCH_BYTES = 16 << 20 };
 
 static uint16_t place_of(const struct sherd_dumper *d, uint32_t ns)
 {
@@ -17,8 +18,16 @@ static uint16_t place_of(const struct sherd_dumper *d, uint32_t ns)
     return place;
 }
 
+bool sherd_dumper_has(const struct sherd_dumper *d, const char *ns)
+{
+    for (uint16_t place = 0; place < d->ns_count; place++)
+        if (strcmp(d->namespaces[place].name, ns) == 0) return d->ns_numbers[place] != 0;
+    return false;
+}
+
 int sherd_dumper_write(struct sherd_dumper *d, struct sherd_archive_record record)
 {
+    if (record.kind == SHERD_ARCHIVE_LOST) d->has_losses[record.ns] = true;
     sherd_ledger_count(d->ledger, &record, d->namespaces[record.ns].name);
     return sherd_archive_write(&d->writer, &record);
 }
@@ -142,11 +151,9 @@ static void supersede_opened(struct sherd_dumper *d, const struct sherd_op *read
 
 static int take_read(struct sherd_dumper *d, struct sherd_op *read)
 {
-    for (unsigned i = 0; i < READ_RETRIES && sherd_outcome_may_pass(read->outcome); i++) {
-        int rc = sherd_run(d->client, read);
+    int rc = sherd_outcome_may_pass(read->outcome) ? sherd_run_patiently(d->client, read) : 0;
 
-        if (rc < 0) return rc;
-    }
+    if (rc < 0) return rc;
     supersede_opened(d, read);
     if (read->outcome == SHERD_TOO_BIG && read->large != 0 && !sherd_ns_is_reserved(read->ns))
         return open_large(d, read);
@@ -182,7 +189,8 @@ int sherd_dumper_flush(struct sherd_dumper *d)
 int sherd_dumper_add(struct sherd_dumper *d, uint32_t ns, struct sherd_bytes key, uint64_t size)
 {
     if (place_of(d, ns) == d->ns_count) return -EPROTO;
-    if (sherd_ns_is_reserved(ns) && sherd_is_receipt(key)) return 0;
+    if (sherd_ns_is_reserved(ns) && (sherd_is_receipt(key) || s3_key_is(key, S3_RECORD_RESTORE)))
+        return 0;
     d->reads[d->count++] = (struct sherd_op){.kind = SHERD_OP_GET,
                                              .near_use = SHERD_NEAR_BYPASS,
                                              .ns = ns,

@@ -24,8 +24,9 @@ struct sherd_dumper {
     struct sherd_archive_writer writer;
     uint16_t ns_count;
     struct sherd_ns namespaces[SHERD_NS_MAX];
-    uint32_t ns_numbers[SHERD_NS_MAX]; /* as in struct sherd_op */
+    uint32_t ns_numbers[SHERD_NS_MAX]; /* as in struct sherd_op; 0: its keys are left out */
 
+    bool has_losses[SHERD_NS_MAX];
     bool has_put_back; /* some key went back to the follower; the owner resets it */
     size_t count, opened_count;
     uint64_t bytes; /* that the batch is expected to bring */
@@ -33,7 +34,10 @@ struct sherd_dumper {
     struct sherd_opened_value opened[SHERD_DUMPER_LARGE];
 };
 
-/* All return 0 or a negative errno, which may be the follower's -ESTALE. */
+/* Whether the archive has the keys of this namespace. */
+bool sherd_dumper_has(const struct sherd_dumper *d, const char *ns);
+
+/* The following return 0 or a negative errno, which may be the follower's -ESTALE. */
 
 /* Writes a record, and counts it. */
 int sherd_dumper_write(struct sherd_dumper *d, struct sherd_archive_record record);

@@ -1,14 +1,40 @@
 #include "client/api/snapshot/ledger.h"
 
 #include <errno.h>
+#include <sherd/shortage.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "client/s3/bucket.h"
+#include "coord/map/namespace.h"
+
+enum { RETRIES = 3 };
+
+static bool is_of_object(struct sherd_bytes key)
+{
+    struct sherd_bytes name = sherd_key_of_caller(key);
+
+    return sherd_key_is_reserved(key) &&
+           (s3_key_is(name, S3_RECORD_HEAD) || s3_key_is(name, S3_RECORD_PIECE) ||
+            s3_key_is(name, S3_RECORD_BUCKET));
+}
+
+static void tell_lost_object(const struct sherd_ledger *t,
+                             const struct sherd_archive_record *record, const char *ns)
+{
+    char text[sizeof(t->report->error)];
+
+    (void)snprintf(text, sizeof(text), "%s bucket %.*s was lost before it could be backed up",
+                   record->key.size > 0 ? "this object of the" : "the record of the",
+                   (int)record->data.size, (const char *)record->data.data);
+    if (t->options->notice) t->options->notice(t->options->context, ns, record->key, text);
+}
+
 static void count_loss(struct sherd_ledger *t, struct sherd_bytes key, const char *ns)
 {
     t->report->lost++;
-    if (!t->options->notice) return;
+    if (!t->options->notice || (t->names_objects && is_of_object(key))) return;
     t->options->notice(t->options->context, ns, key,
                        key.size > 0 ? "the value was lost before it could be backed up"
                                     : "partitions were lost before they could be backed up");
@@ -33,6 +59,8 @@ void sherd_ledger_count(struct sherd_ledger *t, const struct sherd_archive_recor
     case SHERD_ARCHIVE_PART: report->bytes += record->data.size; break;
     case SHERD_ARCHIVE_CANCEL: *(t->is_in_changes ? &report->changes : &report->values) -= 1; break;
     case SHERD_ARCHIVE_LOST: count_loss(t, record->key, ns); break;
+    case SHERD_ARCHIVE_LOST_OBJECT: tell_lost_object(t, record, ns); break;
+    case SHERD_ARCHIVE_BUCKET: report->lost += record->data.size == 0; break;
     case SHERD_ARCHIVE_END: report->instant_ms = record->ms; break;
     default: break;
     }
@@ -71,11 +99,35 @@ int sherd_ledger_check(struct sherd_ledger *t, int rc, enum sherd_outcome outcom
     return -ECANCELED;
 }
 
+int sherd_ledger_check_write(struct sherd_ledger *t, int rc, struct sherd_client *c,
+                             const struct sherd_op *write)
+{
+    static const char *const texts[] = {
+        [SHERD_SHORTAGE_UNKNOWN] = "the nodes have no room left",
+        [SHERD_SHORTAGE_QUOTA] = "the namespace's quota is full",
+        [SHERD_SHORTAGE_DISK] = "the nodes' disks are full",
+        [SHERD_SHORTAGE_MEMORY] = "the nodes' memory is full",
+    };
+
+    if (rc < 0 || write->outcome != SHERD_FULL)
+        return sherd_ledger_check(t, rc, write->outcome, NULL);
+    return sherd_ledger_fail(t, SHERD_FULL, "%s", texts[sherd_shortage_of(c, write->ns)]);
+}
+
 int sherd_ledger_end(struct sherd_ledger *t, int rc)
 {
     t->report->is_complete = rc == 0;
     if (rc == 0 && t->report->lost > 0) t->report->outcome = SHERD_LOST;
     return rc == -ECANCELED && t->report->outcome != SHERD_OK ? 0 : rc;
+}
+
+int sherd_run_patiently(struct sherd_client *c, struct sherd_op *op)
+{
+    int rc = sherd_run(c, op);
+
+    for (unsigned i = 0; rc == 0 && i < RETRIES && sherd_outcome_may_pass(op->outcome); i++)
+        rc = sherd_run(c, op);
+    return rc;
 }
 
 bool sherd_ledger_is_chosen(const struct sherd_ledger *t, const char *ns)
@@ -86,14 +138,14 @@ bool sherd_ledger_is_chosen(const struct sherd_ledger *t, const char *ns)
 }
 
 int sherd_ledger_check_names(struct sherd_ledger *t, const struct sherd_ns *list, size_t count,
-                             const char *where)
+                             const bool *is_left_out, const char *where)
 {
     for (size_t i = 0; i < t->options->name_count; i++) {
         size_t at = 0;
 
         while (at < count && strcmp(list[at].name, t->options->names[i]) != 0)
             at++;
-        if (at == count)
+        if (at == count || (is_left_out && is_left_out[at]))
             return sherd_ledger_fail(t, SHERD_NO_NAMESPACE, "the %s has no namespace '%.60s'",
                                      where, t->options->names[i]);
     }

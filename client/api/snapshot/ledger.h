@@ -14,6 +14,7 @@ struct sherd_ledger {
     const struct sherd_archive_options *options;
     struct sherd_archive_report *report;
     bool is_in_changes;
+    bool names_objects; /* the archive has a LOST_OBJECT for the lost records of each object */
 };
 
 /* `ns` is the name of the record's namespace, if it has one. */
@@ -30,15 +31,24 @@ sherd_ledger_fail(struct sherd_ledger *t, enum sherd_outcome outcome, const char
 /* Passes on a negative `rc`, and fails for an outcome other than OK. `ns` may be NULL. */
 int sherd_ledger_check(struct sherd_ledger *t, int rc, enum sherd_outcome outcome, const char *ns);
 
+/* The same for the outcome of a write. After FULL, the error names the limit. */
+int sherd_ledger_check_write(struct sherd_ledger *t, int rc, struct sherd_client *c,
+                             const struct sherd_op *write);
+
 /* Completes the report, and returns what the public function is to return. */
 int sherd_ledger_end(struct sherd_ledger *t, int rc);
 
 /* Whether the options name this namespace, or none at all. */
 bool sherd_ledger_is_chosen(const struct sherd_ledger *t, const char *ns);
 
-/* Fails unless each name of the options is in the list. `where` is "cluster" or "archive". */
+/* Fails unless each name of the options is in the list. `is_left_out` goes with the list, and may
+ * be NULL. `where` is "cluster" or "archive". */
 int sherd_ledger_check_names(struct sherd_ledger *t, const struct sherd_ns *list, size_t count,
-                             const char *where);
+                             const bool *is_left_out, const char *where);
+
+/* Runs an operation that may be repeated, until its outcome is one that will not pass. The caller
+ * judges that. Returns 0 or a negative errno. */
+int sherd_run_patiently(struct sherd_client *c, struct sherd_op *op);
 
 /* Whether an operation with this outcome is worth another try. */
 static inline bool sherd_outcome_may_pass(enum sherd_outcome outcome)

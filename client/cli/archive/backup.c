@@ -7,7 +7,7 @@
 #include "client/cli/archive/folder.h"
 #include "client/cli/bar.h"
 #include "client/cli/commands.h"
-#include "client/cli/session.h"
+#include "client/cli/local/s3_settings.h"
 
 struct job {
     struct cli *cli;
@@ -52,12 +52,16 @@ static int job_init(struct job *job, struct cli *cli, int stream)
                     .name_count = cli->options.namespace_count,
                     .notice = on_notice,
                     .progress = on_progress,
-                    .context = job},
+                    .context = job,
+                    .bucket = cli->options.bucket,
+                    .bucket_as = cli->options.as},
     };
     cli->options.ns = NULL; /* it is not the session's namespace, and may not exist yet */
     cli_bar_init(&job->bar, cli, cli->command->name, 0);
     if (job->options.name_count > LEN(cli->options.namespaces))
         return cli_fail(cli, CLI_USAGE, "at most %d namespaces", SHERD_NS_MAX);
+    if (cli->options.as && !cli->options.bucket)
+        return cli_fail(cli, CLI_USAGE, "--as goes with --bucket");
     if (job->is_stream && isatty(stream))
         return cli_fail(cli, CLI_USAGE,
                         "an archive is binary; use a file or a pipe, not a terminal");
@@ -87,13 +91,15 @@ static void print_json(const struct job *job)
     const struct sherd_archive_report *r = &job->report;
 
     cli_print_json(json_pack(
-        "{s:s, s:s*, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:f, s:i}", "outcome",
+        "{s:s, s:s*, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:f, s:i}", "outcome",
         sherd_outcome_name(r->outcome), "error", r->lost > 0 ? "some values were lost" : NULL,
         "namespaces", (json_int_t)r->namespaces, "values", (json_int_t)r->values, "changes",
         (json_int_t)r->changes, "bytes", (json_int_t)r->bytes, "lost", (json_int_t)r->lost,
         "expired", (json_int_t)r->expired, "instant_ms", (json_int_t)r->instant_ms, "paused_ms",
-        (json_int_t)r->paused_ms, "seconds", (double)(cli_now_ms() - job->began_ms) / 1000,
-        "exit_code", sherd_outcome_exit_code(r->outcome)));
+        (json_int_t)r->paused_ms, "buckets", (json_int_t)r->buckets, "users", (json_int_t)r->users,
+        "has_secrets", (int)r->has_secrets, "seconds",
+        (double)(cli_now_ms() - job->began_ms) / 1000, "exit_code",
+        sherd_outcome_exit_code(r->outcome)));
 }
 
 static void print_text(const struct job *job, FILE *out, const char *what)
@@ -106,11 +112,17 @@ static void print_text(const struct job *job, FILE *out, const char *what)
 
     if (gmtime_r(&seconds, &utc)) (void)strftime(instant, sizeof(instant), "%F %T UTC", &utc);
     fprintf(out, "%s: %s as of %s, %s", what,
-            cli_show_count(namespaces, r->namespaces, "namespace"), instant,
-            cli_show_count(count, r->values, "value"));
+            job->options.bucket ? "1 bucket"
+                                : cli_show_count(namespaces, r->namespaces, "namespace"),
+            instant, cli_show_count(count, r->values, "value"));
     if (r->changes > 0) fprintf(out, " and %s", cli_show_count(count, r->changes, "later change"));
     fprintf(out, ", %s in %.1f s", cli_show_size(size, r->bytes),
             (double)(cli_now_ms() - job->began_ms) / 1000);
+    if (r->buckets > 0 && !job->options.bucket)
+        fprintf(out, "; %s", cli_show_count(count, r->buckets, "bucket"));
+    if (r->users > 0) fprintf(out, "; %s", cli_show_count(count, r->users, "user"));
+    if (r->has_secrets && job->cli->command == &cli_backup)
+        fputs("; it holds secret keys, so keep it private", out);
     if (r->paused_ms > 0) fprintf(out, "; writes paused for %u ms", r->paused_ms);
     if (r->expired > 0) fprintf(out, "; expired: %llu", (unsigned long long)r->expired);
     if (r->lost > 0) fprintf(out, "; LOST: %llu", (unsigned long long)r->lost);
@@ -169,7 +181,11 @@ static int restore(struct job *job)
     int code = cli_session_open(job->cli, CLI_TIMEOUT_MS, &session);
 
     if (code != 0) return code;
+    /* Each local cluster makes this user for itself, but applications have the archive's keys. */
+    if (cli_s3_settings_exist(&session)) job->options.replaced_user = CLI_S3_USER;
     code = check(job, sherd_restore(session.client, &job->options, &job->report), "restore");
+    if (code == 0 && job->options.replaced_user && job->report.users > 0)
+        code = cli_s3_settings_follow(job->cli, &session);
     cli_session_close(&session);
     return code;
 }
@@ -192,13 +208,15 @@ static int run_restore(struct cli *cli)
 const struct cli_command cli_backup = {
     .name = "backup",
     .arguments = "DIR|-",
-    .summary = "writes an archive of namespaces, while clients go on",
+    .summary = "writes an archive of the cluster or of namespaces, while clients go on",
     .only_reads = true,
     .help =
-        "The archive shows one instant, with rules, attributes and expiry. It has all stores, or\n"
-        "the namespaces of -n, which may be repeated. Writes may wait for about a second. A\n"
-        "backup that is in DIR already is never replaced. Exit code 7: the archive is complete,\n"
-        "but for values that the cluster has lost.\n\n"
+        "The archive shows one instant, with rules, attributes, expiry and S3 buckets. Without -n\n"
+        "it has all stores, the rules of caches, and the users, settings, pools and ledger, so it\n"
+        "holds secret keys. -n may be repeated. Writes may wait for about a second. A backup that\n"
+        "is in DIR already is never replaced. Exit code 7: the archive is complete, but for "
+        "values\n"
+        "that the cluster has lost.\n\n"
         "  sherd backup /backup/monday\n"
         "  sherd backup - -n orders -n users | gzip >backup.gz\n",
     .words_min = 1,
@@ -211,13 +229,17 @@ const struct cli_command cli_restore = {
     .arguments = "DIR|FILE|-",
     .summary = "reads an archive into a cluster, or only checks it",
     .help =
-        "Restores all its namespaces, or those of -n. They are created if they are missing, and\n"
-        "must have no keys otherwise. Unless it comes from a pipe, the whole archive is checked\n"
-        "before anything is written. Values that have expired are skipped.\n\n"
+        "Restores all that the archive has, the namespaces of -n, or one bucket. Namespaces are\n"
+        "created if they are missing, and must have no keys otherwise. A bucket goes beside what\n"
+        "its namespace has. Users, settings, pools and a ledger that the cluster has already "
+        "stay.\n"
+        "Unless it comes from a pipe, the whole archive is checked before anything is written.\n"
+        "Values that have expired are skipped. A restore that has failed can be run again.\n\n"
         "  sherd restore /backup/monday --verify\n"
         "  sherd restore /backup/monday -n orders\n"
+        "  sherd restore /backup/monday --bucket invoices --as invoices-of-monday\n"
         "  gunzip <backup.gz | sherd restore -\n",
-    .options = CLI_TAKES(VERIFY),
+    .options = CLI_TAKES(VERIFY) | CLI_TAKES(BUCKET) | CLI_TAKES(AS),
     .words_min = 1,
     .words_max = 1,
     .run = run_restore,

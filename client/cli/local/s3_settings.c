@@ -1,5 +1,8 @@
 #include "client/cli/local/s3_settings.h"
 
+#include <bsd/string.h>
+#include <errno.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -13,7 +16,6 @@
 #include "client/cli/local/text_file.h"
 #include "client/cli/probe.h"
 
-#define USER     "local-s3"
 #define ENDPOINT "export AWS_ENDPOINT_URL=http://127.0.0.1:"
 
 enum { AWAIT_MS = 2000 };
@@ -58,9 +60,9 @@ static int store_user(const struct cli *cli, struct cli_session *session, struct
     bool is_behind[SHERD_NODES_MAX];
     struct sherd_roster roster;
     int code = cli_users_read(cli, session, &roster);
-    const struct sherd_user *present = sherd_roster_find(&roster, USER);
+    const struct sherd_user *present = sherd_roster_find(&roster, CLI_S3_USER);
 
-    *user = (struct sherd_user){.name = USER, .role = SHERD_ROLE_WRITER};
+    *user = (struct sherd_user){.name = CLI_S3_USER, .role = SHERD_ROLE_WRITER};
     if (present != NULL) user->changed_ms = present->changed_ms;
     if (present != NULL && present->role != SHERD_ROLE_NONE) *user = *present;
     sherd_roster_fini(&roster);
@@ -73,7 +75,8 @@ static int store_user(const struct cli *cli, struct cli_session *session, struct
                               cli_session_node_count(session));
     if (rc != 0) return cli_fail_errno(cli, rc);
     if (outcome == SHERD_OK) return 0;
-    return cli_report(cli, outcome, NULL, "the keeper has not stored the gateway's user " USER);
+    return cli_report(cli, outcome, NULL,
+                      "the keeper has not stored the gateway's user " CLI_S3_USER);
 }
 
 static int write_file(const char *path, const struct sherd_user *user, unsigned port)
@@ -114,6 +117,55 @@ int cli_s3_settings_make(const struct cli *cli, const struct cli_place *place)
 
     int rc = write_file(path, &user, port);
     return rc == 0 ? 0 : cli_fail(cli, CLI_ENVIRONMENT, "cannot write %s: %s", path, strerror(-rc));
+}
+
+/* SHERD_CONF may name the configuration of a local cluster. Empty if there is no folder. */
+static const char *folder_of(const struct cli_place *place, char out[CLI_PATH_SIZE])
+{
+    if (place->dir[0] != '\0' || !place->has_conf) return place->dir;
+    strlcpy(out, place->conf, CLI_PATH_SIZE);
+    return dirname(out);
+}
+
+static int replace_file(const char *dir, const struct sherd_user *user)
+{
+    char path[CLI_PATH_SIZE], next[CLI_PATH_SIZE + sizeof(".new")];
+
+    (void)snprintf(next, sizeof(next), "%s.new", cli_s3_settings_path(dir, path));
+    (void)remove(next);
+
+    int rc = write_file(next, user, cli_s3_settings_port(dir));
+
+    return rc == 0 && rename(next, path) < 0 ? -errno : rc;
+}
+
+bool cli_s3_settings_exist(const struct cli_session *session)
+{
+    char buffer[CLI_PATH_SIZE];
+    const char *dir = folder_of(&session->place, buffer);
+
+    return dir[0] != '\0' && cli_s3_settings_port(dir) != 0;
+}
+
+int cli_s3_settings_follow(const struct cli *cli, struct cli_session *session)
+{
+    char buffer[CLI_PATH_SIZE], path[CLI_PATH_SIZE], secret[CLI_TEXT_LINE_SIZE] = "";
+    char text[CLI_LINE_SIZE], line[CLI_LINE_SIZE];
+    const char *dir = folder_of(&session->place, buffer);
+    struct sherd_roster roster;
+    int code = cli_users_read(cli, session, &roster), rc = 0;
+    const struct sherd_user *user = sherd_roster_find(&roster, CLI_S3_USER);
+
+    cli_text_file_find_line(cli_s3_settings_path(dir, path),
+                            "export AWS_SECRET_ACCESS_KEY=", secret);
+    if (user && user->s3_secret[0] != '\0' && !strstr(secret, user->s3_secret)) {
+        rc = replace_file(dir, user);
+        (void)snprintf(text, sizeof(text), "%s has the restored keys of " CLI_S3_USER " now", path);
+        if (rc == 0) cli_complain(cli, text, line);
+    }
+    sherd_roster_fini(&roster);
+    return rc == 0 ? code
+                   : cli_fail(cli, CLI_ENVIRONMENT, "cannot write %s: %s", path, strerror(-rc));
 }
 
 void cli_s3_settings_print(const char *dir)

@@ -5,11 +5,19 @@
 #ifndef SHERD_CLIENT_CLI_LOCAL_S3_SETTINGS_H
 #define SHERD_CLIENT_CLI_LOCAL_S3_SETTINGS_H
 
-#include "client/cli/place.h"
+#include "client/cli/session.h"
+
+#define CLI_S3_USER "local-s3"
 
 /* Makes the user and the file, unless the file exists. The cluster must be running. Returns 0, or
  * an exit code. */
 int cli_s3_settings_make(const struct cli *cli, const struct cli_place *place);
+
+/* Whether the session's cluster is a local one that has the file. */
+bool cli_s3_settings_exist(const struct cli_session *session);
+
+/* Writes the file anew if a restore has given its user other keys. Returns 0, or an exit code. */
+int cli_s3_settings_follow(const struct cli *cli, struct cli_session *session);
 
 /* Returns 0 if there is no such file, or it names no port on loopback. */
 unsigned cli_s3_settings_port(const char *dir);

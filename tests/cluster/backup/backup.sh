@@ -83,7 +83,6 @@ empty_default() { for key in large empty 'a key' doomed changed added; do sherd 
 empty_default
 head -c -27 "$work/second" >"$work/bad"
 expect 6 restore_from_pipe "$work/bad";         notes 'only a part was restored'
-empty_default
 expect 0 restore_from_pipe "$work/second"
 is_file large "$archive"
 expect 1 sherd get doomed

@@ -94,6 +94,12 @@ class Named(S3Test):
         self.assertEqual({(o["bucket"], o["key"]) for o in listed["objects"]},
                          {(self.bucket, key) for key in lost})
 
+        archive = os.environ["WORK"] + "/archive"
+        for said in (sherd("backup", archive, code=7),
+                     sherd("restore", archive, "--bucket", self.bucket, "--as", "copy", code=7)):
+            named = f"key {{}}: this object of the bucket {self.bucket} was lost"
+            self.assertEqual({key for key in keys if named.format(key) in said}, lost)
+
         rewritten = (lost - headless).pop()
         self.put(rewritten, b"again")
         said = sherd("recover", "--accept-loss")

@@ -4,17 +4,17 @@
 
 #include "client/gateway/s3/store/fields.h"
 
-enum { TIME_BYTES = 7, BITS_PER_BYTE = 6, CONTINUATION = 0x80, CONTINUATION_BITS = 0x3f };
+enum { TIME_BYTES = 7 };
 
-/* Each byte is a continuation byte of UTF-8: 42 bits of time come first, then 54 random bits. */
+/* 42 bits of time come first, then 54 random bits. */
 struct s3_group s3_upload_new_group(uint64_t now_ms)
 {
     struct s3_group group = s3_group_random();
 
     for (size_t i = 0; i < TIME_BYTES; i++)
-        group.bytes[i] = (uint8_t)(now_ms >> (BITS_PER_BYTE * (TIME_BYTES - 1 - i)));
+        group.bytes[i] = (uint8_t)(now_ms >> (S3_UPLOAD_GROUP_BITS * (TIME_BYTES - 1 - i)));
     for (size_t i = 0; i < S3_GROUP_BYTES; i++)
-        group.bytes[i] = CONTINUATION | (group.bytes[i] & CONTINUATION_BITS);
+        group.bytes[i] = s3_upload_group_byte(group.bytes[i]);
     return group;
 }
 

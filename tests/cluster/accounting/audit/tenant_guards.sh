@@ -128,12 +128,8 @@ refused "the ledger's" sherd ns drop sherd.ledger --yes
 refused "the ledger's" sherd ns set sherd.ledger --quota 1M
 refused "a tenant pays" sherd ns drop photos --yes
 
-echo "== a backup has the data of tenants, and says that it lacks the ledger"
-refused "ledger export" sherd backup "$work/named" -n sherd.ledger
-expect 0 sherd backup "$work/archive"
-for text in "ledger export" "not its tenant"; do
-    cat "$out" "$err" | grep -qF "$text" || fail "the backup does not say '$text'"
-done
+echo "== a backup of a tenant's namespace says that it lacks the tenant"
+expect 0 sherd backup "$work/archive" -n photos; says "not its tenant"
 
 echo "== a user who leaves keeps no access, and a namespace that leaves can be dropped"
 expect 0 sherd tenant set acme --users "" --timeout 30000

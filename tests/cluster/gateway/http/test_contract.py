@@ -21,6 +21,9 @@ class Contract(Case):
     def test_a_gateway_reports_the_context_of_the_nodes(self):
         self.assertTrue(self.ok("GET", "/context").json["nodes"])
 
+    def test_a_namespace_lists_its_buckets(self):
+        self.assertEqual(self.ok("GET", "/v1/namespaces/default/buckets").json, {"buckets": []})
+
     def test_a_namespace_shows_its_origin_and_refreshes_a_key(self):
         folder = pathlib.Path(os.environ["HTTP_ORIGIN"])
         path = "/v1/namespaces/fetched"

@@ -45,6 +45,7 @@ TABLE = {
         ("POST", "/transaction/rollback?transaction_id=ID", None, READERS | TENANT)],
     "refresh": [("POST", "/v1/namespaces/fetched/refresh/page", None, WRITERS)],
     "getRules": [("GET", NS + "/rules", None, READERS | TENANT)],
+    "getBuckets": [("GET", NS + "/buckets", None, ADMINS)],
     "getNamespaces": [("GET", "/v1/namespaces", None, USERS)],
     "getStats": [("GET", "/stats", None, USERS)],
     "getNodes": [("GET", "/nodes", None, ADMINS)],

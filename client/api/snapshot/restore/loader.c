@@ -1,16 +1,17 @@
-#include "client/api/snapshot/loader.h"
+#include "client/api/snapshot/restore/loader.h"
 
 #include <errno.h>
 #include <sherd/async.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/s3/keys.h"
 #include "client/value/key_space.h"
 #include "coord/base/bytes.h"
 #include "coord/map/claim.h"
 #include "coord/wire/origin.h"
 
-enum { RETRIES = 3, UPLOAD_FIRST_BYTE = 'u' /* S3_RECORD_UPLOAD */ };
+enum { RETRIES = 3 };
 
 struct sherd_held_record {
     struct sherd_held_record *next;
@@ -36,14 +37,13 @@ static int flush(struct sherd_loader *l)
     for (unsigned failures = 0; rc == 0 && done < l->count; failures++) {
         size_t before = done;
 
-        l->has_written = true;
         rc = sherd_run_all(l->client, l->writes + done, l->count - done);
         while (rc == 0 && done < l->count && has_succeeded(&l->writes[done]))
             done++;
         if (done > before) failures = 0;
         if (done < l->count &&
             (failures == RETRIES || !sherd_outcome_may_pass(l->writes[done].outcome)))
-            rc = sherd_ledger_check(l->ledger, rc, l->writes[done].outcome, NULL);
+            rc = sherd_ledger_check_write(l->ledger, rc, l->client, &l->writes[done]);
     }
     l->count = l->size = 0;
     return rc;
@@ -105,6 +105,7 @@ static int take_value(struct sherd_loader *l, uint32_t ns,
 
     if (rc == 0) rc = sherd_put_open(l->client, &write, 0, &l->upload);
     if (rc == 0) sherd_put_expect(l->upload, record->size);
+    l->upload_ns = ns;
     l->missing = record->size;
     return rc;
 }
@@ -117,21 +118,21 @@ static void end_upload(struct sherd_loader *l)
 
 static int take_part(struct sherd_loader *l, struct sherd_bytes part)
 {
-    struct sherd_op commit = {.outcome = SHERD_UNCERTAIN};
-    enum sherd_outcome outcome = SHERD_OK;
+    struct sherd_op commit = {.ns = l->upload_ns};
 
     if (!l->upload) return 0;
 
-    int rc = sherd_put_write(l->upload, part, &outcome);
+    int rc = sherd_put_write(l->upload, part, &commit.outcome);
 
     l->missing -= (uint32_t)part.size;
-    if (rc < 0 || outcome != SHERD_OK || l->missing > 0)
-        return sherd_ledger_check(l->ledger, rc, outcome, NULL);
-    l->has_written = true;
+    if (rc < 0 || commit.outcome != SHERD_OK || l->missing > 0)
+        return sherd_ledger_check_write(l->ledger, rc, l->client, &commit);
+    commit.outcome = SHERD_UNCERTAIN;
     for (unsigned i = 0; rc == 0 && i <= RETRIES && commit.outcome == SHERD_UNCERTAIN; i++)
         rc = sherd_put_commit(l->upload, &commit);
     end_upload(l);
-    return sherd_ledger_check(l->ledger, rc, commit.outcome, NULL);
+    commit.ns = l->upload_ns;
+    return sherd_ledger_check_write(l->ledger, rc, l->client, &commit);
 }
 
 static int take(struct sherd_loader *l, uint32_t ns, const struct sherd_archive_record *record)
@@ -172,12 +173,8 @@ static int hold(struct sherd_loader *l, uint32_t ns, const struct sherd_archive_
 
 static bool must_wait(struct sherd_bytes key)
 {
-    if (!sherd_key_is_reserved(key)) return false;
-
-    struct sherd_bytes name = sherd_key_of_caller(key);
-
     return sherd_is_claim(key, 0) ||
-           (name.size > 0 && *(const uint8_t *)name.data == UPLOAD_FIRST_BYTE);
+           (sherd_key_is_reserved(key) && s3_key_is(sherd_key_of_caller(key), S3_RECORD_UPLOAD));
 }
 
 /* The rest of a reserved key after this prefix. Empty if it is no such key. */
@@ -213,13 +210,34 @@ static int take_origin_record(struct sherd_loader *l, uint32_t ns, const char *n
     return is_deletion ? 0 : add(l, write);
 }
 
-int sherd_loader_take(struct sherd_loader *l, uint32_t ns, const char *ns_name,
+static int add_unless_there(struct sherd_loader *l, const struct sherd_target *to,
+                            const struct sherd_archive_record *record)
+{
+    struct sherd_op read = {.kind = SHERD_OP_GET, .ns = to->number, .key = record->key};
+    int rc = sherd_run_patiently(l->client, &read);
+    bool is_same = read.result.size == record->data.size &&
+                   sherd_bytes_has_prefix(record->data,
+                                          (struct sherd_bytes){read.result.data, read.result.size});
+
+    sherd_value_fini(&read.result);
+    if (rc == 0 && read.outcome == SHERD_NOT_FOUND) return take(l, to->number, record);
+    if (rc < 0 || read.outcome != SHERD_OK || is_same)
+        return sherd_ledger_check(l->ledger, rc, read.outcome, to->name);
+    return sherd_ledger_fail(l->ledger, SHERD_CONFLICT,
+                             "namespace %s has other values than the archive; drop it first",
+                             to->name);
+}
+
+int sherd_loader_take(struct sherd_loader *l, const struct sherd_target *to,
                       const struct sherd_archive_record *record)
 {
+    uint32_t ns = to->number;
     bool has_key = record->kind != SHERD_ARCHIVE_PART && record->kind != SHERD_ARCHIVE_CANCEL;
 
     if (has_key && name_after(record->key, SHERD_ORIGIN_RECORDS).size != 0)
-        return take_origin_record(l, ns, ns_name, record);
+        return take_origin_record(l, ns, to->name, record);
+    if (to->keeps_keys && record->kind == SHERD_ARCHIVE_VALUE)
+        return add_unless_there(l, to, record);
     return has_key && must_wait(record->key) ? hold(l, ns, record) : take(l, ns, record);
 }
 
