@@ -42,8 +42,10 @@ struct load {
     bool no_memory;              /* in an include: libconfuse knows only that it failed */
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct load *current; /* under lock */
+/* libconfuse has one lexer for the whole process, which may hold several copies of this file: in a
+ * program, in libsherd and in libsherd-node. The lock is exported, so that they all share one. */
+__attribute__((visibility("default"))) pthread_mutex_t sherd_conf_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct load *current; /* under that lock */
 
 /* ---- Options: one row each, checked while their line is known ---- */
 
@@ -839,13 +841,13 @@ int sherd_conf_load_from(const struct sherd_conf_source *source, struct sherd_co
 
     if (sherd_expand_home(path, expanded, sizeof(expanded)) == 0) path = expanded;
     if (error_size > 0) error[0] = '\0';
-    pthread_mutex_lock(&lock);
+    pthread_mutex_lock(&sherd_conf_lock);
     current = &load;
     rc = load_locked(path, out);
     if (rc == -ENOMEM) fail("%s: no memory left", path);
     if (rc != 0) fail("%s: cannot be understood", path); /* if libconfuse gave no reason */
     current = NULL;
-    pthread_mutex_unlock(&lock);
+    pthread_mutex_unlock(&sherd_conf_lock);
     return rc;
 }
 

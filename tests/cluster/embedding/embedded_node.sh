@@ -9,10 +9,10 @@ port=$(random_port)
 export SEEDS="tcp://127.0.0.1:$port"
 one() { "$host" "$@" "nodes=$SEEDS" code=1+0 max_memory=256MiB; }
 
-echo "== the library defines only its own functions"
+echo "== the library defines only its own functions, and the lock that it shares with libsherd"
 nm -D --defined-only "$SHERD_BUILD/server/embed/libsherd-node.so" >"$work/symbols"
 grep -q sherd_embedded_start "$work/symbols" || fail "the symbols were not listed"
-if grep -Ev 'sherd_embedded_|SHERD_NODE_0| (_end|_edata|__bss_start)$' "$work/symbols"; then
+if grep -Ev 'sherd_embedded_|sherd_conf_lock|SHERD_(NODE_)?0| (_end|_edata|__bss_start)$' "$work/symbols"; then
     fail "it exports more"
 fi
 
