@@ -8,6 +8,7 @@
 #
 # Installs missing packages (conf/install-deps.sh). Uses free ports and a temporary folder, and
 # leaves nothing behind but build/release. Ends in "demo: success", or names the step that failed.
+# If SHERD_BUILD names a build folder, it runs the programs in that, and builds nothing.
 set -eu
 
 case ${1-} in
@@ -24,7 +25,7 @@ esac
 
 cd "$(dirname "$0")/.."
 preset=release
-build=$PWD/build/$preset
+build=${SHERD_BUILD:-$PWD/build/$preset}
 sherd=$build/client/cli/sherd
 step="start"
 work=
@@ -56,6 +57,7 @@ trap clean_up EXIT
 trap 'exit 1' HUP INT TERM
 
 build_it() {
+    [ -z "${SHERD_BUILD-}" ] || return 0
     # Without the tests' libraries there are no tests to build.
     if pkg-config --exists cmocka; then tests=ON; else tests=OFF; fi
     mkdir -p build

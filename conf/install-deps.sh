@@ -27,9 +27,10 @@ tests="$tests $demo redis-server memcached node-redis python3
     python3-redis python3-django python3-django-redis python3-pymemcache python3-jsonschema
     openapi-specification openssl python3-jwt python3-cryptography tcpdump
     prometheus python3-yaml zsh man-db etcd-server etcd-client
-    awscli python3-boto3 rclone s3cmd restic"
-long="spin nginx-light python3-cffi python3-pip python3-setuptools python3-wheel python3-venv
+    awscli python3-boto3 rclone s3cmd restic
+    nginx-light python3-cffi python3-pip python3-setuptools python3-wheel python3-venv
     chromium chromium-driver python3-selenium fonts-dejavu-core mosquitto mosquitto-clients"
+long="spin"
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
 compare="$compare redis-tools libmemcached-tools wrk python3" # for bench/gateway.py
 compare="$compare iproute2" # for bench/performance.py

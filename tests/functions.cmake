@@ -2,7 +2,7 @@
 #
 # sherd_add_test(unit writer ...)   builds test_writer.c, found below unit/, as the test unit.writer.
 #   SOURCES    more files                    LINKS  targets to link
-#   HEAVY      Under a sanitizer it gets --small. NAME.full and the release build run all of it.
+#   HEAVY      Under a sanitizer it gets --small. The release build runs all of it.
 #   LONG_ARGS  With these arguments it is also NAME.long, which runs without a sanitizer.
 # sherd_add_script(cluster ns ...)  runs ns.sh, found below cluster/, as the test cluster.ns.
 # sherd_add_command(cluster.x COMMAND ...)  runs any command.
@@ -10,7 +10,9 @@
 # All three take:
 #   ARGS     arguments
 #   LABELS   `tsan` and `release` make it run in those builds too.
-#   LONG     Only `run.sh --long` runs it.
+#   LONG     Only `run.sh --long` runs it. It must not be the only test of a promise.
+#   PLAIN    run.sh runs it in the build `plain`, without sanitizers, which is quicker and has a
+#            true use of memory. Under a sanitizer it is LONG.
 #   TIMEOUT  in seconds, 180 by default
 #   SECONDS  about how long it takes. Long tests start first.
 #   WAITS, BUSY, SERIAL  It needs a quarter of a core, a whole core, or the machine to itself.
@@ -19,26 +21,29 @@
 # A test runs in the root of the repository and finds the build folder in SHERD_BUILD. It exits with
 # 77 to say that it cannot run here.
 
+add_custom_target(plain_tests)   # what the preset `plain` builds
 add_custom_target(tsan_tests)    # what the preset `tsan` builds
 add_custom_target(release_tests) # what run.sh needs of the release build
 
 # Gives each cluster test 120 ports of its own, between 10000 and 32000. The blocks are rotated by
-# the name of the build folder, so that one test can run in two builds at once.
-function(sherd_reserve_ports test)
-  get_property(block GLOBAL PROPERTY sherd_port_block)
-  if(NOT block)
-    string(MD5 hash ${PROJECT_BINARY_DIR})
-    string(SUBSTRING ${hash} 0 4 hash)
-    set(block 0x${hash})
+# the name of the build folder, so that one test can run in two builds at once. Tests of different
+# groups never run at once, and may share a block.
+function(sherd_reserve_ports test group)
+  set(blocks 183)
+  set_property(GLOBAL APPEND PROPERTY sherd_tests_${group} ${test})
+  get_property(tests GLOBAL PROPERTY sherd_tests_${group})
+  list(LENGTH tests count)
+  if(count GREATER blocks)
+    message(FATAL_ERROR "${test}: there are no ports for more than ${blocks} ${group} cluster tests")
   endif()
-  math(EXPR block "${block} + 1")
-  math(EXPR first "10000 + ${block} % 183 * 120")
-  set_property(GLOBAL PROPERTY sherd_port_block ${block})
+  string(MD5 hash ${PROJECT_BINARY_DIR})
+  string(SUBSTRING ${hash} 0 4 hash)
+  math(EXPR first "10000 + (0x${hash} + ${count}) % ${blocks} * 120")
   set_property(TEST ${test} APPEND PROPERTY ENVIRONMENT SHERD_TEST_PORTS=${first})
 endfunction()
 
 function(sherd_add_command test)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "LONG;WAITS;BUSY;SERIAL" "TIMEOUT;SECONDS"
+  cmake_parse_arguments(PARSE_ARGV 1 arg "LONG;PLAIN;WAITS;BUSY;SERIAL" "TIMEOUT;SECONDS"
     "COMMAND;ARGS;LABELS")
   if(arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "${test}: unknown arguments ${arg_UNPARSED_ARGUMENTS}")
@@ -53,20 +58,24 @@ function(sherd_add_command test)
     set(slots 4)
   endif()
   set(configurations "")
-  if(arg_LONG)
+  set(group default)
+  if(arg_LONG OR (arg_PLAIN AND SHERD_SANITIZE))
     set(configurations CONFIGURATIONS long)
+    set(group long)
+  elseif(arg_PLAIN)
+    set(group plain)
   endif()
   string(REGEX MATCH "^[a-z]+" label ${test})
   add_test(NAME ${test} ${configurations} COMMAND ${arg_COMMAND} ${arg_ARGS}
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} COMMAND_EXPAND_LISTS)
   set_tests_properties(${test} PROPERTIES
-    LABELS "${label};${arg_LABELS}" TIMEOUT ${arg_TIMEOUT} SKIP_RETURN_CODE 77
+    LABELS "${label};${group};${arg_LABELS}" TIMEOUT ${arg_TIMEOUT} SKIP_RETURN_CODE 77
     PROCESSORS ${slots} RUN_SERIAL ${arg_SERIAL} ENVIRONMENT SHERD_BUILD=${PROJECT_BINARY_DIR})
   if(arg_SECONDS)
     set_tests_properties(${test} PROPERTIES COST ${arg_SECONDS})
   endif()
   if(label STREQUAL cluster)
-    sherd_reserve_ports(${test})
+    sherd_reserve_ports(${test} ${group})
   endif()
 endfunction()
 
@@ -85,12 +94,12 @@ function(sherd_add_script label name)
 endfunction()
 
 function(sherd_add_test label name)
-  cmake_parse_arguments(PARSE_ARGV 2 arg "HEAVY;LONG;WAITS;BUSY;SERIAL" "TIMEOUT;SECONDS"
+  cmake_parse_arguments(PARSE_ARGV 2 arg "HEAVY;LONG;PLAIN;WAITS;BUSY;SERIAL" "TIMEOUT;SECONDS"
     "SOURCES;LINKS;ARGS;LONG_ARGS;LABELS")
   set(test ${label}.${name})
   set(target test_${label}_${name})
   set(options ${arg_UNPARSED_ARGUMENTS}) # which sherd_add_command refuses
-  foreach(flag IN ITEMS LONG WAITS BUSY SERIAL)
+  foreach(flag IN ITEMS LONG PLAIN WAITS BUSY SERIAL)
     if(arg_${flag})
       list(APPEND options ${flag})
     endif()
@@ -109,6 +118,9 @@ function(sherd_add_test label name)
     # Its own lines run only for a moment, and take twice as long to compile when optimized.
     set_property(SOURCE ${source} APPEND PROPERTY COMPILE_OPTIONS -O0)
   endif()
+  if(arg_PLAIN)
+    add_dependencies(plain_tests ${target})
+  endif()
   if(tsan IN_LIST arg_LABELS)
     add_dependencies(tsan_tests ${target})
   endif()
@@ -117,7 +129,6 @@ function(sherd_add_test label name)
   endif()
 
   if(arg_HEAVY AND SHERD_SANITIZE)
-    sherd_add_command(${test}.full ${options} LONG COMMAND ${target} ${arg_ARGS})
     list(APPEND arg_ARGS --small)
   endif()
   sherd_add_command(${test} ${options} COMMAND ${target} ${arg_ARGS})

@@ -1,13 +1,15 @@
 #!/bin/sh
 # run.sh - installs what is missing, builds sherd and runs its tests. See docs/testing.md.
 #
-#   tests/run.sh            What every change must pass: lint, a short simulation, and the unit and
-#                           cluster tests under the address and undefined sanitizers.
-#   tests/run.sh --long     Everything, which takes hours: also the slow tests, the release, thread
-#                           sanitizer and clang builds, fuzzing, the model, chaos, coverage, mutants.
+#   tests/run.sh            What every change must pass, in under 20 minutes on two cores: lint, a
+#                           short simulation, and a test of every promise. Most run under the address
+#                           and undefined sanitizers, and the rest in the build `plain`.
+#   tests/run.sh --long     Everything, in about two hours: also the full-size tests, the release,
+#                           thread sanitizer and clang builds, fuzzing, the model, chaos, coverage
+#                           and the mutants.
 #   tests/run.sh --long PART...
-#                           Only these parts of it: dev, release, simulation, tsan, clang, fuzz,
-#                           model, chaos, coverage, mutants.
+#                           Only these parts of it: default, dev, release, simulation, tsan, clang,
+#                           fuzz, model, chaos, coverage, mutants.
 #   tests/run.sh --mutants  Only the mutants: shows that the tests find each planted bug.
 #
 # A stage that fails does not stop the next. The last line is `N passed, N failed`; it counts each
@@ -18,7 +20,7 @@ set -u
 cd "$(dirname "$0")/.." || exit 2
 unset SHERD_BUILD SHERD_SERVER # They would select other programs than those built here.
 jobs=${JOBS:-$(nproc)}
-parts="dev release simulation tsan clang fuzz model chaos coverage mutants"
+parts="default dev release simulation tsan clang fuzz model chaos coverage mutants"
 passed=0 failed=0 skipped=0 summary=
 
 die() {
@@ -70,21 +72,24 @@ run_mutants() {
     stage mutants tests/mutants/run.sh
 }
 
-run_default() { stage "build dev" build dev && run_tests dev "$@"; }
+run_default() {
+    stage "build dev" build dev && run_tests dev
+    stage "build plain" build plain && run_tests plain
+}
 
-long_dev() { run_default -C long; }
+long_default() { run_default; }
+long_dev() { stage "build dev" build dev && run_tests dev -C long -L '^long$'; }
 long_release() {
     stage "build release" build release --target release_tests &&
-        run_tests release -C long -L '^(lint|release)$'
+        run_tests release -C long -L '^(lint|release)$' -LE '^plain$'
 }
 long_simulation() {
-    stage "build simulation" build release --target test_simulation || return
-    stage simulation tests/simulation/run.sh
-    stage "simulation, new seeds" tests/simulation/run.sh --long
+    stage "build simulation" build release --target test_simulation &&
+        stage simulation tests/simulation/run.sh --seed "$(date +%s)000001"
 }
 long_tsan() { stage "build tsan" build tsan && run_tests tsan -C long -j "$jobs"; }
 long_clang() { stage "build clang" build clang; }
-long_fuzz() { stage fuzz tests/fuzz/run.sh --long; }
+long_fuzz() { stage fuzz tests/fuzz/run.sh; }
 long_model() { stage model tests/model/run.sh --long; }
 long_chaos() { stage chaos tests/chaos/long.sh; }
 long_coverage() { stage coverage tests/coverage.sh; }

@@ -15,7 +15,6 @@ target_link_libraries(test_allocations PRIVATE
   sherd_flags sherd_server_core PkgConfig::JANSSON PkgConfig::BSD ${wrap_options})
 target_link_options(test_allocations PRIVATE -pie) # sites.c takes offsets for addresses
 sherd_add_command(cluster.allocations LONG BUSY SECONDS 38 TIMEOUT 600 COMMAND test_allocations)
-sherd_add_command(cluster.allocations.full LONG SERIAL TIMEOUT 3600 COMMAND test_allocations --full)
 sherd_add_script(lint wrapped ARGS tests/allocations/wrapped.txt
   $<TARGET_OBJECTS:sherd_ecc> $<TARGET_OBJECTS:sherd_coord> $<TARGET_OBJECTS:sherd_client_objects>
   $<TARGET_FILE:sherd_server_core>)

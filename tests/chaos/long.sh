@@ -1,18 +1,17 @@
 #!/bin/bash
-# long.sh - an hour of chaos: clusters of six seeds, other ones each time, two at a time, and what
-# they went through.
+# long.sh - chaos in six variants, with other seeds each time, two at a time, and what they went
+# through.
 #
-#   tests/chaos/long.sh             10 minutes each
+#   tests/chaos/long.sh             5 minutes each
 #   tests/chaos/long.sh --minutes N N minutes each
 #
-# Every third keeps its state on disk, and every other its lease in etcd.
-# Built with -O2 (preset hooks), to get through much: the normal
-# run has the sanitizers. Prints how each ended and the sums of all; the last line is
+# Built without sanitizers (preset plain), to get through much: cluster.chaos has them.
+# Prints how each ended and the sums of all; the last line is
 # `N passed, N failed`. What a failed one printed stays in build/chaos. Exit code 77: not root.
 set -u
 
 cd "$(dirname "$0")/../.." || exit 2
-minutes=10
+minutes=5
 case "$#${1:-}" in
 0) ;;
 2--minutes) minutes=$2 ;;
@@ -30,30 +29,32 @@ fi
 
 logs=build/chaos
 rm -rf "$logs" && mkdir -p "$logs" || exit 2
-cmake --preset hooks -DBUILD_TESTING=ON >"$logs/build" && cmake --build --preset hooks >>"$logs/build" || {
+cmake --preset plain -DBUILD_TESTING=ON >"$logs/build" &&
+    cmake --build --preset plain --target test_cluster_chaos >>"$logs/build" || {
     cat "$logs/build"
     exit 1
 }
 
-run() { # SEED STORE LEASE
+run() { # SEED OPTION...
     trap 'kill "$child"; wait; exit 143' TERM
-    SHERD_BUILD=build/hooks tests/chaos/run.sh --minutes "$minutes" --seed "$1" --store "$2" \
-        --lease "$3" >"$logs/$1" &
+    SHERD_BUILD=build/plain tests/chaos/run.sh --minutes "$minutes" --seed "$@" >"$logs/$1" &
     child=$!
     if wait "$child"; then
         mv "$logs/$1" "$logs/$1.passed"
-        echo "seed $1, store $2, lease $3: $(tail -n 1 "$logs/$1.passed")"
+        echo "--seed $*: $(tail -n 1 "$logs/$1.passed")"
     else
         cat "$logs/$1"
     fi
 }
 
 trap 'kill $(jobs -pr) 2>/dev/null; wait; exit 130' INT TERM
-first=$(date +%s)
-for seed in $(seq "$first" $((first + 5))); do
+seed=$(date +%s)
+for variant in '' '--lease etcd' '--store lmdb' '--store lmdb --lease etcd' '--tellers 6' \
+    '--store lmdb --moves yes'; do
     while [ "$(jobs -pr | wc -l)" -ge 2 ]; do wait -n; done
-    run "$seed" "$([ $((seed % 3)) -eq 0 ] && echo lmdb || echo memory)" \
-        "$([ $((seed % 2)) -eq 0 ] && echo etcd || echo folder)" &
+    # shellcheck disable=SC2086 # options
+    run "$seed" $variant &
+    seed=$((seed + 1))
 done
 wait
 

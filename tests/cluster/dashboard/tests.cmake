@@ -2,6 +2,10 @@
 file(GLOB modules CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/test_*.py)
 foreach(module IN LISTS modules)
   string(REGEX REPLACE ".*/test_(.*)\\.py" "\\1" name ${module})
-  sherd_add_command(cluster.dashboard_${name} LONG BUSY SECONDS 40 TIMEOUT 600
+  set(run LONG)
+  if(name MATCHES "^(frame|key|nodes)$") # sign-in, values as text, and what stops a node
+    set(run PLAIN)
+  endif()
+  sherd_add_command(cluster.dashboard_${name} ${run} BUSY SECONDS 40 TIMEOUT 600
     COMMAND ${CMAKE_CURRENT_LIST_DIR}/dashboard.sh test_${name})
 endforeach()

@@ -1,6 +1,7 @@
 sherd_add_script(cluster where SECONDS 5)
-sherd_add_script(cluster hot_shards LONG SECONDS 20)
+sherd_add_script(cluster hot_shards PLAIN SECONDS 20)
 sherd_add_script(cluster hit_ratios LONG SECONDS 60 TIMEOUT 600)
 add_executable(zipf_reader cluster/levels/zipf_reader.c)
 target_include_directories(zipf_reader PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(zipf_reader PRIVATE sherd_flags sherd m)
+add_dependencies(plain_tests zipf_reader)

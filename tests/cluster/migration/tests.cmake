@@ -1,1 +1,1 @@
-sherd_add_script(cluster migrate LONG SECONDS 20)
+sherd_add_script(cluster migrate SECONDS 20)

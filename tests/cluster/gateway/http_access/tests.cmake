@@ -1,1 +1,1 @@
-sherd_add_script(cluster gateway_http_access LONG SECONDS 12 LABELS tsan)
+sherd_add_script(cluster gateway_http_access SECONDS 12 LABELS tsan)

@@ -1,1 +1,1 @@
-sherd_add_script(cluster search_index LONG WAITS SECONDS 40)
+sherd_add_script(cluster search_index PLAIN WAITS SECONDS 40)

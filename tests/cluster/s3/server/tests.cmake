@@ -1,2 +1,2 @@
-sherd_add_script(cluster s3_server LONG)
-sherd_add_script(cluster s3_collector LONG)
+sherd_add_script(cluster s3_server)
+sherd_add_script(cluster s3_collector PLAIN)

@@ -1,1 +1,1 @@
-sherd_add_script(cluster user_commands LONG SECONDS 12 WAITS)
+sherd_add_script(cluster user_commands SECONDS 12 WAITS)

@@ -1,0 +1,1 @@
+sherd_add_script(cluster encrypted)
