@@ -120,6 +120,7 @@ static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sh
     if (plan.is_join) op->before_clock = sherd_chunk_before(user->large);
     op->only_voters = user->kind == SHERD_OP_REPAIR_VOTERS;
     op->is_asked = user->kind == SHERD_OP_SETTLE;
+    op->is_unsized = user->kind == SHERD_OP_SET_UNSIZED;
     op->gives_way = user->kind == SHERD_OP_TXN_END;
     if (user->kind == SHERD_OP_SHUT || user->kind == SHERD_OP_TXN_END)
         op->shut_clock = sherd_chunk_before(user->large);

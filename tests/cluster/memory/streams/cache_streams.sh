@@ -1,0 +1,37 @@
+#!/bin/sh
+# cache_streams.sh: a value whose size is not known beforehand does not empty a cache. It gets an
+# eighth of the cache, and beyond that only free space.
+# shellcheck source=tests/cluster/harness/lib.sh
+. "$(dirname "$0")/../../harness/lib.sh"
+
+stream() { head -c "$2" /dev/urandom | sherd -n "$1" set stream - --timeout 30s; } # NS BYTES
+
+keeps() { # NS COUNT
+    expect 0 sherd -n "$1" scan --json
+    kept=$(sed -n 's/.*"count":\([0-9]*\).*/\1/p' "$out")
+    [ "$kept" -ge "$2" ] || fail "$1 has kept $kept values instead of $2"
+}
+
+# The limit is a quota, or the disks.
+cluster_up --nodes 3 --code 2+1 --store disk --max-disk 64MiB
+mkdir "$work/files"
+head -c 40000000 /dev/urandom | split -b 200000 - "$work/files/"
+head -c 150000000 /dev/zero >"$work/zeros"
+
+for rules in '--quota 48MiB' '--quota 48MiB --compress lz4' ''; do
+    echo "== a cache with: $rules"
+    # shellcheck disable=SC2086 # options
+    expect 0 sherd ns create cache --kind cache --tier disk $rules
+    expect 0 stream cache 30000000
+    expect 0 sherd -n cache del stream
+    fill_cache cache "$work/files"
+    expect 3 stream cache 400000000
+    keeps cache 160
+    expect 0 stream cache 5000000
+    case $rules in *lz4)
+        expect 0 sherd -n cache set zeros --file "$work/zeros" --timeout 30s
+        keeps cache 140
+        ;;
+    esac
+    expect 0 sherd ns drop cache
+done
