@@ -14,6 +14,8 @@ enum {
     RESERVE_BYTES_MIN = 16 << 20, /* of a file system: some turns of deletes, each with its pages */
     RESERVE_BYTES_MAX = 64 << 20,
     KEPT_PART = 4,   /* of the reserve, that no shard may take: for deletes, and others' files */
+    OTHERS_PART = 8, /* of what the store could fill beyond OTHERS_FROM_BYTES */
+    OTHERS_FROM_BYTES = 512 << 20,
     SHORT_PART = 16, /* of the capacity: with less left for values, space is short */
     SHORT_BYTES_MAX = 256 << 20,
     BLOCK_BYTES = 512,      /* of stat() */
@@ -23,6 +25,8 @@ enum {
     HEADROOM_BYTES_MIN = 2 << 20, /* besides the room for a map: for deletes and merges */
     ROOM_AGE_US = 100000,         /* of what is known of the file system */
 };
+
+static constexpr uint64_t OTHERS_BYTES_MAX = UINT64_C(4) << 30; /* twice the quota of an etcd */
 
 void sherd_lmdb_space_init(struct sherd_lmdb_space *space, const struct sherd_lmdb_env *env,
                            const struct sherd_lmdb_note *map, const struct sherd_segments *segments,
@@ -135,6 +139,19 @@ uint64_t sherd_lmdb_space_left(const struct sherd_lmdb_space *space)
     return less(space->system_free_bytes + space->file_free_bytes, space->put_bytes);
 }
 
+static uint64_t whole_of_system(const struct sherd_lmdb_space *space)
+{
+    return space->system_free_bytes + space->segment_bytes + space->file_bytes +
+           space->headroom_bytes;
+}
+
+/* Returns what is left to other programs, unless the operator has shared the file system out. */
+static uint64_t share_of_others(const struct sherd_lmdb_space *space)
+{
+    if (space->limit_bytes != 0) return 0;
+    return MIN(less(whole_of_system(space), OTHERS_FROM_BYTES) / OTHERS_PART, OTHERS_BYTES_MAX);
+}
+
 /* Returns what shards must leave of the file system, including the headroom. */
 static uint64_t system_reserve(const struct sherd_lmdb_space *space, bool use_reserve)
 {
@@ -142,7 +159,7 @@ static uint64_t system_reserve(const struct sherd_lmdb_space *space, bool use_re
         MIN(MAX(space->system_bytes / RESERVE_PART, RESERVE_BYTES_MIN), RESERVE_BYTES_MAX);
 
     if (use_reserve) bytes = bytes / KEPT_PART + SHERD_LMDB_HEADROOM_BYTES;
-    return bytes + sherd_lmdb_space_for_map(space);
+    return bytes + sherd_lmdb_space_for_map(space) + share_of_others(space) / (use_reserve ? 2 : 1);
 }
 
 /* Returns what the files may take of their limit, without the headroom. */
@@ -173,12 +190,6 @@ uint64_t sherd_lmdb_space_for_values(const struct sherd_lmdb_space *space, bool 
                less(of_limit, space->put_bytes - space->copy_bytes));
 }
 
-static uint64_t whole_of_system(const struct sherd_lmdb_space *space)
-{
-    return space->system_free_bytes + space->segment_bytes + space->file_bytes +
-           space->headroom_bytes;
-}
-
 static uint64_t soft_capacity(const struct sherd_lmdb_space *space)
 {
     return MIN(less(whole_of_system(space), system_reserve(space, false)),
@@ -198,7 +209,7 @@ bool sherd_lmdb_space_can_move(const struct sherd_lmdb_space *space, uint64_t by
 
 void sherd_lmdb_space_capacity(const struct sherd_lmdb_space *space, struct sherd_store_stats *out)
 {
-    out->bytes_max = whole_of_system(space);
+    out->bytes_max = whole_of_system(space) - share_of_others(space);
     if (space->limit_bytes != 0) out->bytes_max = MIN(out->bytes_max, space->limit_bytes);
     out->bytes_max = MAX(out->bytes_max, out->bytes);
     out->bytes_soft_max = soft_capacity(space);
