@@ -69,9 +69,11 @@ etcd:
     userSecret: ""
   # `existing` while a member is replaced.
   initialClusterState: new
+  # A member keeps its last 6000 writes in memory, which are 1.5 GiB with the largest Raft values.
+  # Without Raft namespaces, a request of 256Mi and a limit of 1Gi are enough.
   resources:
-    requests: {cpu: 100m, memory: 256Mi}
-    limits: {memory: 1Gi}
+    requests: {cpu: 100m, memory: 2Gi}
+    limits: {memory: 3Gi}
   storage: {size: 4Gi, className: ""}
   podAnnotations: {}
   nodeSelector: {}

@@ -56,7 +56,8 @@ static void print_member(FILE *out, const struct cli_etcd_plan *plan, unsigned m
                   "# sherd's servers speak JSON to etcd.\nenable-grpc-gateway: true\n"
                   "# Without compaction, etcd keeps every old value until it is full.\n"
                   "auto-compaction-mode: periodic\nauto-compaction-retention: \"1m\"\n"
-                  "snapshot-count: 10000\n"
+                  "# etcd keeps so many writes in memory, and 5000 more, of up to 256 KiB each.\n"
+                  "snapshot-count: 1000\n"
                   "# A member that was cut off does not force an election when it returns.\n"
                   "pre-vote: true\n",
                   plan->cluster);

@@ -30,11 +30,11 @@
 {{- join "," $urls -}}
 {{- end }}
 
-{{/* The servers' memory limit in MiB. */}}
+{{/* The memory limit in MiB of .Values.server or .Values.etcd. */}}
 {{- define "sherd.memoryMib" -}}
-{{- $limit := dig "limits" "memory" "" .Values.server.resources | toString -}}
+{{- $limit := dig "limits" "memory" "" .resources | toString -}}
 {{- if not (regexMatch "^[0-9]+(\\.[0-9]+)?[MGT]i?$" $limit) -}}
-{{- fail "server.resources.limits.memory must be a size such as 512Mi or 4Gi" -}}
+{{- fail "resources.limits.memory must be a size such as 512Mi or 4Gi" -}}
 {{- end -}}
 {{- $units := dict "M" 1e6 "G" 1e9 "T" 1e12 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
 {{- divf (mulf (regexFind "^[0-9.]+" $limit) (get $units (regexFind "[MGT]i?" $limit))) 1048576 | int -}}

@@ -45,6 +45,9 @@ spec:
           command: [/usr/local/libexec/sherd/kubernetes/etcd.sh, {{ .Values.etcd.initialClusterState }}]
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            {{- if dig "limits" "memory" "" .Values.etcd.resources | toString | regexMatch "[MGT]i?$" }}
+            - {name: MEMORY_MIB, value: {{ include "sherd.memoryMib" .Values.etcd | quote }}}
+            {{- end }}
           ports:
             - {name: client, containerPort: 7600}
             - {name: peer, containerPort: 7601}

@@ -1,6 +1,6 @@
 {{- $name := include "sherd.name" . }}
 {{- $labels := include "sherd.labels" (list . "server") }}
-{{- $memoryMib := include "sherd.memoryMib" . }}
+{{- $memoryMib := include "sherd.memoryMib" .Values.server }}
 {{- $external := .Values.etcd.external }}
 {{- if lt (int .Values.replicas) (include "sherd.slots" . | int) }}
 {{- fail (printf "the code %s needs at least %s replicas" .Values.code (include "sherd.slots" .)) }}

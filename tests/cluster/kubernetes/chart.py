@@ -29,9 +29,9 @@ def render(values):
     return run("helm", "template", "sherd", CHART, "--namespace=store", "--set", values)
 
 
-def server_object(kind, values):
+def server_object(kind, values, name="sherd"):
     return next(each for each in yaml.safe_load_all(render(values))
-                if each and each["kind"] == kind and each["metadata"]["name"] == "sherd")["spec"]
+                if each and each["kind"] == kind and each["metadata"]["name"] == name)["spec"]
 
 
 def check_lint():
@@ -43,6 +43,9 @@ def check_lint():
         assert server_object("PodDisruptionBudget", f"code={code},replicas=12")["maxUnavailable"] == budget
     pod = server_object("StatefulSet", "server.resources.limits.memory=16Gi")["template"]["spec"]
     assert pod["terminationGracePeriodSeconds"] == 350
+    etcd = server_object("StatefulSet", "replicas=6", "sherd-etcd")["template"]["spec"]["containers"][0]
+    heap_mib = int(next(each["value"] for each in etcd["env"] if each["name"] == "MEMORY_MIB")) * 3 // 4
+    assert heap_mib > 6000 * 264 // 1024 * 1.25, "etcd's log of the largest Raft values does not fit"
     for values, error in (("replicas=5", "at least 6 replicas"), ("code=4", "code"), ("replica=7", "replica"),
                           ("server.settings.etcd_password=x", "is a secret"),
                           ("gateway.settings.jwt-secret=x", "is a secret"),
