@@ -22,7 +22,7 @@
 #include "server/etcd/verdict.h"
 
 enum {
-    MEMBERS_MAX = 16,
+    MEMBERS_MAX = SHERD_ETCD_MEMBERS_MAX,
     HEDGES_PER_TIMEOUT = 4,
     HEDGE_MS_MAX = 500,
     LOGIN_TIMEOUT_MS = 5000,
@@ -47,6 +47,7 @@ struct call {
     uint64_t deadline_us, hedge_at_us;
 
     struct sherd_etcd_exchange *exchanges[MEMBERS_MAX]; /* by member */
+    size_t only; /* the member that it is for, or SHERD_ETCD_ANY_MEMBER */
     size_t first, tried, under_way;
     uint64_t token_number; /* of the token that it has sent */
     unsigned logins;
@@ -112,13 +113,19 @@ static void avoid(struct sherd_etcd *etcd, size_t member)
     if (etcd->preferred == member) etcd->preferred = (member + 1) % etcd->urls.count;
 }
 
+static bool has_tried_all(const struct sherd_etcd *etcd, const struct call *call)
+{
+    return call->tried == (call->only == SHERD_ETCD_ANY_MEMBER ? etcd->urls.count : 1);
+}
+
 static void try_next_member(struct sherd_etcd *etcd, struct call *call, uint64_t now_us)
 {
-    if (call->tried == 0) call->first = etcd->preferred;
+    if (call->tried == 0)
+        call->first = call->only == SHERD_ETCD_ANY_MEMBER ? etcd->preferred : call->only;
 
     size_t member = (call->first + call->tried++) % etcd->urls.count;
     uint32_t hedge_ms = call->timeout_ms / HEDGES_PER_TIMEOUT;
-    bool must_move_on = !call->is_repeatable && call->tried < etcd->urls.count;
+    bool must_move_on = !call->is_repeatable && !has_tried_all(etcd, call);
     struct sherd_etcd_post post = {
         .member = &etcd->urls.members[member],
         .method = call->method,
@@ -141,7 +148,7 @@ static void try_next_member(struct sherd_etcd *etcd, struct call *call, uint64_t
 /* When it is to try another member; UINT64_MAX if it waits for something else. */
 static uint64_t next_try_us(const struct sherd_etcd *etcd, const struct call *call)
 {
-    if (call->has_ended || call->tried == etcd->urls.count) return UINT64_MAX;
+    if (call->has_ended || has_tried_all(etcd, call)) return UINT64_MAX;
     if (!call->is_login && !etcd->token && etcd->is_logging_in) return UINT64_MAX;
     if (call->under_way == 0) return 0;
     return call->is_repeatable ? call->hedge_at_us : UINT64_MAX;
@@ -168,7 +175,7 @@ static void judge(struct sherd_etcd *etcd, struct call *call, size_t member,
         avoid(etcd, member);
         call->is_in_doubt |= verdict->status == -ETIMEDOUT;
         if ((call->is_in_doubt && !call->is_repeatable) ||
-            (call->under_way == 0 && call->tried == etcd->urls.count))
+            (call->under_way == 0 && has_tried_all(etcd, call)))
             end(call, -ENOTCONN);
     } else if (call->is_login && verdict->has_no_users) {
         end(call, 0);
@@ -179,7 +186,7 @@ static void judge(struct sherd_etcd *etcd, struct call *call, size_t member,
         begin_again_with_login(etcd, call);
     } else {
         /* What answers in another protocol is no member, and the next URL may be right. */
-        etcd->preferred = member;
+        if (call->only == SHERD_ETCD_ANY_MEMBER) etcd->preferred = member;
         if (verdict->status == -EPROTO) avoid(etcd, member);
         call->reply = verdict->reply;
         end(call, verdict->status);
@@ -195,7 +202,9 @@ static void collect_responses(struct sherd_etcd *etcd, struct call *call)
 
         if (!response.has_ended) continue;
 
-        struct sherd_etcd_verdict verdict = sherd_etcd_verdict_of(&response);
+        struct sherd_etcd_verdict verdict = strcmp(call->method, SHERD_ETCD_METRICS) == 0
+                                                ? sherd_etcd_verdict_of_metrics(&response)
+                                                : sherd_etcd_verdict_of(&response);
 
         sherd_etcd_exchange_free(call->exchanges[member]);
         call->exchanges[member] = NULL;
@@ -225,6 +234,7 @@ static struct call *add_call(struct sherd_etcd *etcd, struct sherd_etcd_request 
     }
     call->method = request.method;
     call->body = body;
+    call->only = SHERD_ETCD_ANY_MEMBER;
     call->is_repeatable = request.is_repeatable;
     call->done = done;
     call->context = context;
@@ -338,10 +348,19 @@ void sherd_etcd_run(struct sherd_etcd *etcd, uint32_t wait_ms)
 
 void sherd_etcd_wake(struct sherd_etcd *etcd) { sherd_etcd_http_wake(etcd->http); }
 
+int sherd_etcd_start_at(struct sherd_etcd *etcd, size_t member, struct sherd_etcd_request request,
+                        sherd_etcd_done *done, void *context)
+{
+    struct call *call = add_call(etcd, request, done, context);
+
+    if (call) call->only = member;
+    return call ? 0 : -ENOMEM;
+}
+
 int sherd_etcd_start(struct sherd_etcd *etcd, struct sherd_etcd_request request,
                      sherd_etcd_done *done, void *context)
 {
-    return add_call(etcd, request, done, context) ? 0 : -ENOMEM;
+    return sherd_etcd_start_at(etcd, SHERD_ETCD_ANY_MEMBER, request, done, context);
 }
 
 struct awaited {
@@ -486,6 +505,16 @@ void sherd_etcd_close(struct sherd_etcd *etcd)
     free(etcd);
 }
 /* NOLINTEND(clang-analyzer-unix.Malloc) */
+
+size_t sherd_etcd_member_count(const struct sherd_etcd *etcd) { return etcd->urls.count; }
+
+void sherd_etcd_member_url(const struct sherd_etcd *etcd, size_t member,
+                           char out[static SHERD_ETCD_URL_SIZE])
+{
+    const struct sherd_etcd_url *url = &etcd->urls.members[member];
+
+    snprintf(out, SHERD_ETCD_URL_SIZE, "%s://%s", url->is_https ? "https" : "http", url->address);
+}
 
 const char *sherd_etcd_prefix(const struct sherd_etcd *etcd) { return etcd->prefix; }
 

@@ -18,8 +18,15 @@ enum {
     /* The keys and values of one request. By default, etcd takes 1.5 MiB in all. */
     SHERD_ETCD_REQUEST_BYTES_MAX = (1 << 20) + (256 << 10),
     SHERD_ETCD_TXN_STEPS_MAX = 128,
+    SHERD_ETCD_MEMBERS_MAX = 16,
+    SHERD_ETCD_URL_SIZE = SHERD_ENDPOINT_BYTES_MAX + 8,
     SHERD_ETCD_PREFIX_SIZE = SHERD_CONF_CLUSTER_BYTES_MAX + 8,
 };
+
+constexpr size_t SHERD_ETCD_ANY_MEMBER = SIZE_MAX;
+
+/* A method whose body is not sent, and whose reply is one string: the member's metrics. */
+#define SHERD_ETCD_METRICS "/metrics"
 
 struct sherd_etcd_request {
     const char *method; /* a literal: "kv/range", "kv/txn", "lease/grant", ... */
@@ -64,6 +71,15 @@ const char *sherd_etcd_error(const struct sherd_etcd *etcd);
 /* Returns 0, and a later sherd_etcd_run() calls `done` exactly once; or -ENOMEM, without a call. */
 int sherd_etcd_start(struct sherd_etcd *etcd, struct sherd_etcd_request request,
                      sherd_etcd_done *done, void *context);
+
+/* The same, but it asks only the member at this place among the configured URLs, unless that is
+ * SHERD_ETCD_ANY_MEMBER. */
+int sherd_etcd_start_at(struct sherd_etcd *etcd, size_t member, struct sherd_etcd_request request,
+                        sherd_etcd_done *done, void *context);
+
+size_t sherd_etcd_member_count(const struct sherd_etcd *etcd);
+void sherd_etcd_member_url(const struct sherd_etcd *etcd, size_t member,
+                           char out[static SHERD_ETCD_URL_SIZE]);
 
 /* Waits up to `wait_ms` for the network or sherd_etcd_wake(), advances all requests, and calls the
  * functions of those that have ended. It may return early. */

@@ -156,16 +156,17 @@ static bool set_tls(CURL *curl, const struct sherd_conf_etcd *settings)
 static bool set_request(struct sherd_etcd_exchange *exchange, const struct sherd_etcd_post *post)
 {
     CURL *curl = exchange->curl;
+    bool is_path = post->method[0] == '/';
     char url[URL_SIZE];
 
-    snprintf(url, sizeof(url), "%s://%s/v3/%s", post->member->is_https ? "https" : "http",
-             post->member->address, post->method);
+    snprintf(url, sizeof(url), "%s://%s%s%s", post->member->is_https ? "https" : "http",
+             post->member->address, is_path ? "" : "/v3/", post->method);
     curl_easy_setopt(curl, CURLOPT_PRIVATE, exchange);
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L); /* never wait for a name lookup that hangs */
     curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)post->connect_ms);
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, post->body);
+    if (!is_path) curl_easy_setopt(curl, CURLOPT_POSTFIELDS, post->body);
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, exchange->failure);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_data);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, exchange);

@@ -17,8 +17,8 @@ struct sherd_etcd_exchange;
 /* `body` must stay as it is until the exchange is freed. */
 struct sherd_etcd_post {
     const struct sherd_etcd_url *member;
-    const char *method, *body;
-    const char *token; /* "": none */
+    const char *method, *body; /* a method that begins with a slash is a path to GET */
+    const char *token;         /* "": none */
     bool is_repeatable;
     uint32_t connect_ms;
 };

@@ -96,6 +96,14 @@ json_t *sherd_etcd_if_leased_to(struct sherd_bytes key, int64_t lease)
     return if_equal(key, "LEASE", "lease", lease);
 }
 
+json_t *sherd_etcd_if_value(struct sherd_bytes key, const char *result, struct sherd_bytes value)
+{
+    json_t *condition = sherd_etcd_with(sherd_etcd_key(key), "target", json_string("VALUE"));
+
+    condition = sherd_etcd_with(condition, "result", json_string(result));
+    return sherd_etcd_with(condition, "value", sherd_etcd_bytes(value));
+}
+
 json_t *sherd_etcd_step(const char *kind, json_t *body)
 {
     return sherd_etcd_with(json_object(), kind, body);

@@ -34,6 +34,9 @@ json_t *sherd_etcd_if_modified_at(struct sherd_bytes key, int64_t revision);
 json_t *sherd_etcd_if_created_at(struct sherd_bytes key, int64_t revision);
 json_t *sherd_etcd_if_leased_to(struct sherd_bytes key, int64_t lease);
 
+/* Compares the key's value with `value`: "EQUAL", "LESS" or "GREATER". False if there is none. */
+json_t *sherd_etcd_if_value(struct sherd_bytes key, const char *result, struct sherd_bytes value);
+
 /* A step of a transaction. `kind` is "request_range", "request_put" or "request_delete_range". */
 json_t *sherd_etcd_step(const char *kind, json_t *body);
 

@@ -94,3 +94,21 @@ struct sherd_etcd_verdict sherd_etcd_verdict_of(const struct sherd_etcd_response
     json_decref(body);
     return verdict;
 }
+
+/* A member without a leader still has metrics, but is as useless as one that refuses requests. */
+struct sherd_etcd_verdict sherd_etcd_verdict_of_metrics(const struct sherd_etcd_response *response)
+{
+    if (response->failure) return sherd_etcd_verdict_of(response);
+
+    json_t *reply = json_stringn_nocheck(response->body.data, response->body.size);
+    const char *text = reply && response->status == HTTP_OK ? json_string_value(reply) : "";
+    bool has_size = strstr(text, "\netcd_mvcc_db_total_size_in_use_in_bytes ") != nullptr;
+
+    if (has_size && strstr(text, "\netcd_server_has_leader 1"))
+        return (struct sherd_etcd_verdict){.reply = reply};
+    json_decref(reply);
+    if (has_size)
+        return (struct sherd_etcd_verdict){.status = -ENOTCONN, .reason = "etcdserver: no leader"};
+    return (struct sherd_etcd_verdict){
+        .status = -EPROTO, .reason = "it shows its status only to root, and serves no /metrics"};
+}

@@ -18,4 +18,7 @@ struct sherd_etcd_verdict {
 
 struct sherd_etcd_verdict sherd_etcd_verdict_of(const struct sherd_etcd_response *response);
 
+/* The same for a request for the member's metrics. The reply is their text. */
+struct sherd_etcd_verdict sherd_etcd_verdict_of_metrics(const struct sherd_etcd_response *response);
+
 #endif

@@ -36,7 +36,7 @@ int sherd_raft_job_new(const struct sherd_request *r, const struct sherd_partiti
     sherd_raft_request_decode((struct sherd_bytes){job->bytes + key.size, r->body.size},
                               &job->request);
     job->cluster = map->cluster;
-    job->revision_base = (uint64_t)(map->term / SHERD_TERM_GAP) << REVISION_BITS;
+    job->term_base = (uint64_t)(map->term / SHERD_TERM_GAP) << REVISION_BITS;
     job->ns = sherd_key_namespace(r->key);
     job->key = (struct sherd_bytes){job->bytes, key.size};
     job->deadline_us = now_us + MIN(timeout_ms, TIMEOUT_MS_MAX) * 1000;
@@ -60,12 +60,26 @@ static json_t *purge_or_read(const struct sherd_raft_names *names, uint64_t now_
                           sherd_raft_delete_steps(names), sherd_raft_read_steps(names));
 }
 
+/* A value that is older than the record has another base, so it must be read first. Until then the
+ * revision is 0, which no value has. */
+static uint64_t expected_revision(const struct sherd_raft_job *job)
+{
+    uint64_t base = sherd_raft_second_base(job->guard), version = job->request.revision;
+
+    if (job->found_revision != 0) return job->found_revision;
+    return job->guard.revision != 0 && version > base + (uint64_t)job->guard.revision
+               ? version - base
+               : 0;
+}
+
 static json_t *write_of(const struct sherd_raft_job *job, const struct sherd_raft_names *names)
 {
     const struct sherd_raft_request *r = &job->request;
-    json_t *write = r->operation == SHERD_RAFT_PUT
-                        ? sherd_raft_put_steps(names, r->expires_ms, r->value, r->attributes)
-                        : sherd_raft_delete_steps(names);
+    json_t *write =
+        r->operation == SHERD_RAFT_PUT
+            ? sherd_raft_put_steps(names, r->expires_ms, sherd_raft_second_base(job->guard),
+                                   r->value, r->attributes)
+            : sherd_raft_delete_steps(names);
 
     if (r->condition == SHERD_RAFT_ALWAYS) return sherd_etcd_txn(json_array(), write, json_array());
 
@@ -73,7 +87,7 @@ static json_t *write_of(const struct sherd_raft_job *job, const struct sherd_raf
     if (r->condition == SHERD_RAFT_IF_ABSENT)
         return sherd_etcd_txn(json_pack("[o]", valid), sherd_raft_read_steps(names), write);
 
-    uint64_t revision = r->revision - MIN(r->revision, job->revision_base); /* no value has 0 */
+    uint64_t revision = expected_revision(job);
     json_t *conditions = r->condition == SHERD_RAFT_IF_PRESENT
                              ? json_pack("[o]", valid)
                              : json_pack("[oo]", valid, sherd_raft_if_revision(names, revision));
@@ -81,8 +95,19 @@ static json_t *write_of(const struct sherd_raft_job *job, const struct sherd_raf
     return sherd_etcd_txn(conditions, write, json_pack("[o]", otherwise));
 }
 
-struct sherd_etcd_request sherd_raft_job_request(const struct sherd_raft_job *job,
-                                                 const char *prefix)
+static json_t *guarded_write_of(struct sherd_raft_job *job, const struct sherd_raft_keyspace *space,
+                                const struct sherd_raft_names *names)
+{
+    bool moves_on = !job->skips_second && sherd_raft_versions_are_stale(job->versions, job->now_ms);
+
+    job->guard = job->versions->record;
+    job->next_second = moves_on ? sherd_raft_versions_next(job->versions, job->now_ms) : 0;
+    return sherd_raft_second_guard(space, job->guard,
+                                   moves_on ? sherd_raft_second_put_step(space, job->next_second)
+                                            : sherd_etcd_step("request_txn", write_of(job, names)));
+}
+
+struct sherd_etcd_request sherd_raft_job_request(struct sherd_raft_job *job, const char *prefix)
 {
     const struct sherd_raft_keyspace space = {prefix, job->cluster, job->ns};
     const struct sherd_raft_request *r = &job->request;
@@ -98,7 +123,7 @@ struct sherd_etcd_request sherd_raft_job_request(const struct sherd_raft_job *jo
     }
     sherd_raft_names_init(&names, &space, job->key);
     if (sherd_raft_is_write(r->operation))
-        out.body = write_of(job, &names);
+        out.body = guarded_write_of(job, &space, &names);
     else if (job->has_expired)
         out.body = purge_or_read(&names, job->now_ms);
     else /* A transaction that cannot write is linearizable without an entry in Raft's log. */
@@ -138,6 +163,11 @@ static const json_t *found_by(const json_t *txn, size_t step)
     return sherd_etcd_pair_at(sherd_etcd_reply_at(txn, step), 0);
 }
 
+static uint64_t version_of(const struct sherd_raft_job *job, const struct sherd_raft_meta *meta)
+{
+    return (meta->base != 0 ? meta->base : job->term_base) + meta->revision;
+}
+
 /* Ends the job with what its read steps have found, and with `outcome` if that is a value. */
 static void end_with_found(struct sherd_raft_job *job, const json_t *txn,
                            enum sherd_outcome outcome)
@@ -163,7 +193,7 @@ static void end_with_found(struct sherd_raft_job *job, const json_t *txn,
         bool wants_value = r->operation == SHERD_RAFT_GET || r->condition == SHERD_RAFT_IF_REVISION;
         const struct sherd_raft_result result = {
             .outcome = outcome,
-            .revision = job->revision_base + meta.revision,
+            .revision = version_of(job, &meta),
             .expires_ms = meta.expires_ms,
             .size = meta.size,
             .value = {bytes,             wants_value ? meta.size : 0},
@@ -189,21 +219,64 @@ static bool take_read(struct sherd_raft_job *job, const json_t *reply)
     return true;
 }
 
-static void take_write(struct sherd_raft_job *job, const json_t *reply)
+/* Whether a write that has not happened has read the very value that it expects. */
+static bool has_found_expected(struct sherd_raft_job *job, const json_t *read)
+{
+    struct sherd_raft_meta meta;
+
+    if (job->request.condition != SHERD_RAFT_IF_REVISION || !found_by(read, 0) ||
+        sherd_raft_meta_read(found_by(read, 0), &meta) < 0 ||
+        version_of(job, &meta) != job->request.revision)
+        return false;
+    job->found_revision = meta.revision;
+    return true;
+}
+
+/* This and the next return false if nothing has changed, and the job has more to ask. */
+static bool take_write(struct sherd_raft_job *job, const json_t *reply, int64_t revision)
 {
     const struct sherd_raft_request *r = &job->request;
     bool needs_absence = r->condition == SHERD_RAFT_IF_ABSENT;
+    const json_t *read = needs_absence ? reply : sherd_etcd_reply_at(reply, 0);
     const struct sherd_raft_result written = {
         .outcome = SHERD_OK,
-        .revision = job->revision_base + (uint64_t)sherd_etcd_revision(reply),
+        .revision = sherd_raft_second_base(job->guard) + (uint64_t)revision,
         .expires_ms = r->expires_ms,
         .size = (uint32_t)r->value.size,
     };
 
     if (sherd_etcd_succeeded(reply) != needs_absence)
         end_with(job, &written);
+    else if (has_found_expected(job, read))
+        return false;
     else
-        end_with_found(job, needs_absence ? reply : sherd_etcd_reply_at(reply, 0), SHERD_CONFLICT);
+        end_with_found(job, read, SHERD_CONFLICT);
+    return true;
+}
+
+static bool take_guarded(struct sherd_raft_job *job, const json_t *reply)
+{
+    struct sherd_raft_second record = job->guard;
+    int64_t revision = sherd_etcd_revision(reply);
+    bool has_held = sherd_etcd_succeeded(reply);
+    int rc = has_held ? 0 : sherd_raft_second_read(reply, &record);
+
+    if (rc < 0) {
+        end_unreadable(job, rc);
+        return true;
+    }
+    if (has_held && job->next_second != 0)
+        record = (struct sherd_raft_second){job->next_second, revision};
+    sherd_raft_versions_note(job->versions, record, revision);
+    return has_held && job->next_second == 0 &&
+           take_write(job, sherd_etcd_reply_at(reply, 0), revision);
+}
+
+static bool ends_if_late(struct sherd_raft_job *job)
+{
+    if (sherd_clock_now_us() < job->deadline_us) return false;
+    sherd_raft_job_end(job, SHERD_NO_QUORUM);
+    return true;
 }
 
 static void take_page(struct sherd_raft_job *job, const char *prefix, const json_t *reply)
@@ -237,6 +310,7 @@ static void take_page(struct sherd_raft_job *job, const char *prefix, const json
  * then reports an error. */
 static enum sherd_outcome outcome_of_failure(const struct sherd_raft_job *job, int status)
 {
+    if (job->next_second != 0) return status == -ENOSPC ? SHERD_FULL : SHERD_NO_QUORUM;
     if (status == -EMSGSIZE) return SHERD_TOO_BIG;
     if (status == -ENOTCONN || status == -EACCES) return SHERD_NO_QUORUM;
     return sherd_raft_is_write(job->request.operation) ? SHERD_UNCERTAIN : SHERD_NO_QUORUM;
@@ -246,10 +320,14 @@ bool sherd_raft_job_take(struct sherd_raft_job *job, const char *prefix, int sta
                          const json_t *reply)
 {
     if (status == 0 && sherd_etcd_revision(reply) <= 0) status = -EPROTO;
+    if (status == -ENOSPC && job->next_second != 0 && job->request.operation == SHERD_RAFT_DELETE) {
+        job->skips_second = true;
+        return ends_if_late(job);
+    }
     if (status < 0)
         sherd_raft_job_end(job, outcome_of_failure(job, status));
     else if (sherd_raft_is_write(job->request.operation))
-        take_write(job, reply);
+        return take_guarded(job, reply) || ends_if_late(job);
     else if (job->request.operation == SHERD_RAFT_LIST)
         take_page(job, prefix, reply);
     else

@@ -4,9 +4,8 @@
  * expired deletes it before saying so. No later request can therefore see the value again, even if
  * it goes through a node whose idea of the time is a little behind.
  *
- * etcd's revisions begin anew when its data are lost, after which the cluster is recovered from the
- * nodes in a new term. The term therefore adds to the revisions that clients see, so that versions
- * keep growing and none from before the loss matches a new value. */
+ * What the wire format calls a revision is a version of versions.h, which is etcd's revision plus a
+ * base. A value that was stored without a base has one that follows from the map's term. */
 #ifndef SHERD_SERVER_RAFT_JOB_H
 #define SHERD_SERVER_RAFT_JOB_H
 
@@ -15,7 +14,7 @@
 #include "coord/replica/partition.h"
 #include "coord/wire/raft.h"
 #include "server/common/sender.h"
-#include "server/etcd/etcd.h"
+#include "server/raft/versions.h"
 
 enum { SHERD_RAFT_SMALL_RESULT_BYTES = 64 };
 
@@ -25,14 +24,21 @@ struct sherd_raft_job {
     struct sherd_raft *raft; /* once it is submitted */
 
     uint64_t cluster;
-    uint64_t revision_base; /* what clients see of etcd's revision 0 */
+    uint64_t term_base; /* of values without their own */
     uint16_t ns;
     struct sherd_bytes key; /* within the namespace; of a LIST, the prefix */
     struct sherd_raft_request request;
     uint64_t deadline_us;
 
-    uint64_t now_ms;  /* the cluster's time, as of its start */
+    struct sherd_raft_versions *versions; /* of the thread, from its start on */
+    uint64_t now_ms;                      /* the cluster's time, as of its start */
     bool has_expired; /* a read has met an expired value, which it now deletes */
+
+    /* Of a write. */
+    struct sherd_raft_second guard; /* the condition of the request under way */
+    uint64_t next_second;           /* that this request moves the record on to, or 0 */
+    bool skips_second;              /* etcd is too full for that, but takes a delete */
+    uint64_t found_revision;        /* of the expected value, if it is older than the record */
 
     struct sherd_bytes result; /* encoded; empty until the job has ended */
     void *large_result;
@@ -50,8 +56,7 @@ int sherd_raft_job_new(const struct sherd_request *r, const struct sherd_partiti
 void sherd_raft_job_free(struct sherd_raft_job *job);
 
 /* What to ask etcd next. `prefix` is that of sherd_etcd_prefix(). */
-struct sherd_etcd_request sherd_raft_job_request(const struct sherd_raft_job *job,
-                                                 const char *prefix);
+struct sherd_etcd_request sherd_raft_job_request(struct sherd_raft_job *job, const char *prefix);
 
 /* Takes what came of that. Returns true if the job has ended, and false if it has more to ask. */
 bool sherd_raft_job_take(struct sherd_raft_job *job, const char *prefix, int status,

@@ -9,7 +9,10 @@
 #include "coord/base/bytes.h"
 #include "coord/map/namespace.h"
 
-enum { META_BYTES = sizeof(uint64_t) + sizeof(uint32_t) };
+enum {
+    META_BYTES_MIN = sizeof(uint64_t) + sizeof(uint32_t), /* without a base */
+    META_BYTES = META_BYTES_MIN + sizeof(uint64_t),
+};
 
 static struct sherd_bytes meta_of(const struct sherd_raft_names *names)
 {
@@ -57,12 +60,8 @@ static json_t *compare_expiry(const struct sherd_raft_names *names, const char *
                               uint64_t now_ms)
 {
     uint64_t bound = htobe64(now_ms + 1);
-    json_t *condition = sherd_etcd_key(meta_of(names));
 
-    condition = sherd_etcd_with(condition, "target", json_string("VALUE"));
-    condition = sherd_etcd_with(condition, "result", json_string(result));
-    return sherd_etcd_with(condition, "value",
-                           sherd_etcd_bytes((struct sherd_bytes){&bound, sizeof(bound)}));
+    return sherd_etcd_if_value(meta_of(names), result, (struct sherd_bytes){&bound, sizeof(bound)});
 }
 
 json_t *sherd_raft_if_valid(const struct sherd_raft_names *names, uint64_t now_ms)
@@ -98,7 +97,7 @@ json_t *sherd_raft_delete_steps(const struct sherd_raft_names *names)
 }
 
 json_t *sherd_raft_put_steps(const struct sherd_raft_names *names, uint64_t expires_ms,
-                             struct sherd_bytes value, struct sherd_bytes attributes)
+                             uint64_t base, struct sherd_bytes value, struct sherd_bytes attributes)
 {
     uint64_t expiry = htobe64(expires_ms == 0 ? UINT64_MAX : expires_ms);
     size_t size = value.size + attributes.size;
@@ -106,7 +105,7 @@ json_t *sherd_raft_put_steps(const struct sherd_raft_names *names, uint64_t expi
 
     if (!bytes) return NULL;
     memcpy(meta, &expiry, sizeof(expiry));
-    sherd_bytes_put_u32(meta + sizeof(expiry), (uint32_t)value.size);
+    sherd_bytes_put_u64(sherd_bytes_put_u32(meta + sizeof(expiry), (uint32_t)value.size), base);
     sherd_bytes_put(sherd_bytes_put(bytes, value), attributes);
 
     json_t *steps = two_steps(
@@ -165,8 +164,9 @@ int sherd_raft_meta_read(const json_t *pair, struct sherd_raft_meta *out)
         .expires_ms = expiry == UINT64_MAX ? 0 : be64toh(expiry),
         .size = sherd_bytes_take_u32(&in),
     };
+    if (size == META_BYTES) out->base = sherd_bytes_take_u64(&in);
     free(bytes);
-    return size == META_BYTES && expiry != 0 ? 0 : -EPROTO;
+    return (size == META_BYTES || size == META_BYTES_MIN) && expiry != 0 ? 0 : -EPROTO;
 }
 
 int sherd_raft_entry_read(const struct sherd_raft_keyspace *space, const json_t *pair,

@@ -2,7 +2,7 @@
  *
  * A value has two keys, which every transaction writes or deletes together:
  *
- *     PREFIX/raft/CLUSTER-ID/NAMESPACE/m/HASH/KEY   its expiry and size
+ *     PREFIX/raft/CLUSTER-ID/NAMESPACE/m/HASH/KEY   its expiry, size and base (versions.h)
  *     PREFIX/raft/CLUSTER-ID/NAMESPACE/v/HASH/KEY   its bytes, then its attributes
  *
  * Listings and the search for expired values therefore read no values. The expiry comes first and
@@ -33,6 +33,7 @@ struct sherd_raft_names {
 
 struct sherd_raft_meta {
     uint64_t revision;
+    uint64_t base;       /* of its version; 0: the value is of a format without one */
     uint64_t expires_ms; /* 0: never */
     uint32_t size;
 };
@@ -62,7 +63,8 @@ json_t *sherd_raft_if_revision(const struct sherd_raft_names *names, uint64_t re
 json_t *sherd_raft_read_steps(const struct sherd_raft_names *names);
 json_t *sherd_raft_delete_steps(const struct sherd_raft_names *names);
 json_t *sherd_raft_put_steps(const struct sherd_raft_names *names, uint64_t expires_ms,
-                             struct sherd_bytes value, struct sherd_bytes attributes);
+                             uint64_t base, struct sherd_bytes value,
+                             struct sherd_bytes attributes);
 
 /* The "kv/range" for the metadata of up to `limit` keys: those behind the key `after`, or if that
  * is empty, those from `from_hash` on. */

@@ -10,7 +10,7 @@
 #include "client/base/clock.h"
 #include "client/base/host.h"
 #include "client/base/log.h"
-#include "server/raft/space.h"
+#include "server/raft/survey.h"
 
 enum {
     RUNNING_MAX = 64,
@@ -30,17 +30,20 @@ struct sherd_raft {
 
     size_t request_bytes; /* the service's */
 
-    pthread_mutex_t lock; /* for the next four */
+    pthread_mutex_t lock; /* for the next five */
     struct sherd_raft_jobs submitted, ended;
     _Atomic size_t result_bytes;
     struct sherd_raft_view view;
+    json_t *surveyed;
 
     /* The thread's. */
     struct sherd_raft_jobs waiting;
     unsigned running;
     uint64_t warned_us;
     struct sherd_raft_space space;
+    struct sherd_raft_versions versions;
     struct sherd_raft_cleaner cleaner;
+    struct sherd_raft_survey survey;
 };
 
 /* NOLINTNEXTLINE(readability-function-size): the nesting is the macro's */
@@ -155,12 +158,43 @@ static uint32_t clean(struct sherd_raft *raft)
     return WAIT_MS;
 }
 
+static void post_survey(struct sherd_raft *raft, json_t *result)
+{
+    pthread_mutex_lock(&raft->lock);
+    json_decref(raft->surveyed);
+    raft->surveyed = result;
+    pthread_mutex_unlock(&raft->lock);
+}
+
+static void survey(struct sherd_raft *raft)
+{
+    json_t *result = sherd_raft_survey_take(&raft->survey);
+    const struct sherd_namespaces *all = &raft->view.namespaces;
+    struct sherd_keeper_news news;
+    bool has_raft = false;
+
+    if (result) post_survey(raft, result);
+    if (!sherd_raft_survey_is_due(&raft->survey, sherd_clock_now_us())) return;
+    sherd_keeper_post_get(&raft->signals->keeper, &news);
+    if (news.term != 0 && news.node != raft->self) {
+        post_survey(raft, nullptr);
+        return;
+    }
+    pthread_mutex_lock(&raft->lock);
+    uint64_t cluster = raft->view.cluster;
+    for (const struct sherd_namespace *ns = all->list; ns < all->list + all->count; ns++)
+        has_raft |= ns->strategy == SHERD_STRATEGY_RAFT;
+    pthread_mutex_unlock(&raft->lock);
+    sherd_raft_survey_begin(&raft->survey, cluster, has_raft);
+}
+
 static void *run(void *context)
 {
     struct sherd_raft *raft = context;
 
     while (!raft->is_stopping) {
         begin_jobs(raft);
+        survey(raft);
         sherd_etcd_run(raft->etcd, clean(raft));
     }
     return NULL;
@@ -176,7 +210,9 @@ int sherd_raft_start(const struct sherd_conf *conf, struct sherd_signals *signal
         raft->signals = signals;
         raft->self = (uint16_t)conf->self;
         raft->notice = notice;
-        raft->space.etcd = raft->cleaner.etcd = raft->etcd;
+        raft->cleaner.etcd = raft->etcd;
+        sherd_raft_space_init(&raft->space, raft->etcd, conf->state_dir);
+        sherd_raft_survey_init(&raft->survey, raft->etcd, &raft->space);
         pthread_mutex_init(&raft->lock, NULL);
         STAILQ_INIT(&raft->submitted);
         STAILQ_INIT(&raft->ended);
@@ -207,6 +243,8 @@ void sherd_raft_stop(struct sherd_raft *raft, struct sherd_raft_jobs *ended)
         sherd_raft_job_end(job, SHERD_NO_QUORUM);
     append_all(ended, &raft->ended);
     append_all(ended, &raft->waiting);
+    sherd_raft_survey_fini(&raft->survey);
+    json_decref(raft->surveyed);
     pthread_mutex_destroy(&raft->lock);
     free(raft);
 }
@@ -216,6 +254,7 @@ bool sherd_raft_submit(struct sherd_raft *raft, struct sherd_raft_job *job)
     if (raft->request_bytes + job->size > REQUEST_BYTES_MAX) return false;
     raft->request_bytes += job->size;
     job->raft = raft;
+    job->versions = &raft->versions;
     pthread_mutex_lock(&raft->lock);
     bool is_first = STAILQ_EMPTY(&raft->submitted);
     STAILQ_INSERT_TAIL(&raft->submitted, job, link);
@@ -244,4 +283,12 @@ void sherd_raft_set_view(struct sherd_raft *raft, const struct sherd_raft_view *
     pthread_mutex_lock(&raft->lock);
     raft->view = *view;
     pthread_mutex_unlock(&raft->lock);
+}
+
+json_t *sherd_raft_last_survey(struct sherd_raft *raft)
+{
+    pthread_mutex_lock(&raft->lock);
+    json_t *copy = json_deep_copy(raft->surveyed);
+    pthread_mutex_unlock(&raft->lock);
+    return copy;
 }

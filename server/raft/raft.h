@@ -2,7 +2,8 @@
  *
  * The service submits jobs, and takes them back once they have ended. They begin in the order of
  * their arrival, many are under way at once, and the memory of those that wait is bounded. On the
- * keeper's server the thread also cleans etcd (cleaner.h).
+ * keeper's server the thread also cleans etcd (cleaner.h) and surveys it (survey.h). While there is
+ * no keeper, every server surveys it.
  *
  * All functions belong to the thread that started it. */
 #ifndef SHERD_SERVER_RAFT_RAFT_H
@@ -29,5 +30,8 @@ bool sherd_raft_submit(struct sherd_raft *raft, struct sherd_raft_job *job);
 void sherd_raft_take(struct sherd_raft *raft, struct sherd_raft_jobs *ended);
 
 void sherd_raft_set_view(struct sherd_raft *raft, const struct sherd_raft_view *view);
+
+/* The result of the last survey, which is the caller's, or nullptr. */
+json_t *sherd_raft_last_survey(struct sherd_raft *raft);
 
 #endif

@@ -131,6 +131,11 @@ bool sherd_raft_requests_step(struct sherd_raft_requests *q)
     return true;
 }
 
+void sherd_raft_requests_report(const struct sherd_raft_requests *q, json_t *stats)
+{
+    if (q && q->raft) json_object_set_new(stats, "etcd", sherd_raft_last_survey(q->raft));
+}
+
 void sherd_raft_requests_fini(struct sherd_raft_requests *q)
 {
     struct sherd_raft_jobs ended = STAILQ_HEAD_INITIALIZER(ended);

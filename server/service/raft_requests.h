@@ -5,6 +5,8 @@
 #ifndef SHERD_SERVER_SERVICE_RAFT_REQUESTS_H
 #define SHERD_SERVER_SERVICE_RAFT_REQUESTS_H
 
+#include <jansson.h>
+
 #include "client/base/conf.h"
 #include "server/common/signals.h"
 #include "server/service/relayed/late_reply.h"
@@ -34,5 +36,8 @@ void sherd_raft_requests_serve(struct sherd_raft_requests *q, const struct sherd
 /* Sends the results that have come, and follows the map and the settings. Call it in each turn.
  * Returns true if it may have used the router. */
 bool sherd_raft_requests_step(struct sherd_raft_requests *q);
+
+/* Sets "etcd" in a node's statistics, if this server surveys it. `q` may be NULL. */
+void sherd_raft_requests_report(const struct sherd_raft_requests *q, json_t *stats);
 
 #endif

@@ -293,6 +293,7 @@ static void init_relayed(struct sherd_service *s)
         .epoll = s->epoll,
     };
     s->stats.origin = &s->origin;
+    s->stats.raft = &s->raft;
     s->raft = (struct sherd_raft_requests){
         .conf = s->conf,
         .clock = &s->node.clock,

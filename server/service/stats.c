@@ -362,6 +362,7 @@ char *sherd_node_stats_json(const struct sherd_node_stats *s, const struct sherd
     json_object_set_new(out, "lease", lease_json(s));
     set_activity(out, s, rights);
     sherd_origin_requests_report(s->origin, out);
+    sherd_raft_requests_report(s->raft, out);
     json_object_set_new(out, "connections", number(atomic_load(&s->access->connections)));
     if (!s->clock->skew.is_unknown)
         json_object_set_new(out, "clock_offset_ms", json_integer(s->clock->skew.offset_ms));

@@ -16,6 +16,7 @@
 #include "server/node/records.h"
 #include "server/node/stores.h"
 #include "server/node/work_queues.h"
+#include "server/service/raft_requests.h"
 #include "server/service/relayed/origin_requests.h"
 #include "server/service/usage/activity.h"
 #include "server/settings/effective.h"
@@ -40,6 +41,7 @@ struct sherd_node_stats {
     const struct sherd_activity *activity;
     const struct sherd_counters *counters;
     const struct sherd_origin_requests *origin; /* may be NULL */
+    const struct sherd_raft_requests *raft;     /* likewise */
 };
 
 /* JSON text, for free(); NULL: no memory. It names only keys that `rights` may see. */

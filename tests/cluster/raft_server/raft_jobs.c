@@ -21,6 +21,7 @@ enum { EXPIRY_MS = 0x10ff }; /* the next millisecond changes two of its bytes */
 
 static struct sherd_etcd *etcd;
 static struct sherd_partitions map = {.cluster = 7, .term = 1};
+static struct sherd_raft_versions versions;
 static uint16_t ns;
 static struct sherd_raft_job *job; /* the last one, from which results borrow */
 
@@ -35,7 +36,11 @@ static int begin(struct sherd_bytes key, struct sherd_raft_request request)
     sherd_raft_request_encode(&request, body);
     if (job) sherd_raft_job_free(job);
     job = NULL;
-    return sherd_raft_job_new(&r, &map, sherd_clock_now_us(), &job);
+
+    int rc = sherd_raft_job_new(&r, &map, sherd_clock_now_us(), &job);
+
+    if (rc == 0) job->versions = &versions;
+    return rc;
 }
 
 static struct sherd_raft_result result_of_job(void)
@@ -133,19 +138,99 @@ static void a_conflict_brings_the_value_and_changes_nothing(void **state)
     assert_int_equal(get(TEXT("key"), 1).revision, revision);
 }
 
-static void no_version_of_an_earlier_term_matches(void **state)
+static struct sherd_raft_result swap(uint64_t expected, uint64_t now_ms)
 {
-    struct sherd_raft_request r = {.operation = SHERD_RAFT_PUT,
-                                   .condition = SHERD_RAFT_IF_REVISION,
-                                   .revision = put(TEXT("key"), 0)};
+    return run(TEXT("key"), now_ms,
+               (struct sherd_raft_request){.operation = SHERD_RAFT_PUT,
+                                           .condition = SHERD_RAFT_IF_REVISION,
+                                           .revision = expected});
+}
 
-    (void)state;
+static void a_version_names_its_value_through_seconds_and_terms(void **)
+{
+    uint64_t first = put(TEXT("key"), 0);
+
     map.term += SHERD_TERM_GAP;
-    struct sherd_raft_result met = run(TEXT("key"), 1, r);
-    assert_int_equal(met.outcome, SHERD_CONFLICT);
-    assert_true(met.revision > r.revision);
-    r.revision = met.revision;
-    assert_int_equal(run(TEXT("key"), 1, r).outcome, SHERD_OK);
+    assert_int_equal(swap(first + 1, 100'000).outcome, SHERD_CONFLICT);
+    assert_int_equal(get(TEXT("key"), 100'000).revision, first);
+
+    struct sherd_raft_result second = swap(first, 200'000);
+
+    assert_int_equal(second.outcome, SHERD_OK);
+    assert_int_equal(second.revision >> 20, 200);
+    assert_int_equal(get(TEXT("key"), 200'000).revision, second.revision);
+    assert_int_equal(swap(first, 200'000).outcome, SHERD_CONFLICT);
+    assert_int_equal(swap(second.revision, 200'000).outcome, SHERD_OK);
+}
+
+static void versions_grow_among_servers_whose_clocks_differ(void **)
+{
+    struct sherd_raft_versions servers[3] = {};
+    uint64_t last = 0;
+
+    for (uint64_t i = 0; i < 30; i++) {
+        const struct sherd_raft_request r = {.operation =
+                                                 i % 4 ? SHERD_RAFT_PUT : SHERD_RAFT_DELETE};
+
+        versions = servers[i % 3];
+
+        uint64_t version =
+            run(TEXT("key"), 300'000 + i * 200 + (i % 3 == 1 ? 5000 : 0), r).revision;
+
+        assert_true(version > last);
+        last = version;
+        servers[i % 3] = versions;
+    }
+}
+
+static void a_value_without_a_base_keeps_its_version(void **)
+{
+    const struct sherd_raft_keyspace space = {sherd_etcd_prefix(etcd), map.cluster, ns};
+    struct sherd_raft_names names;
+    json_t *reply = nullptr;
+
+    sherd_raft_names_init(&names, &space, TEXT("key"));
+
+    json_t *steps = json_pack(
+        "[oo]",
+        sherd_etcd_step("request_put",
+                        sherd_etcd_put((struct sherd_bytes){names.meta, names.size},
+                                       TEXT("\377\377\377\377\377\377\377\377\3\0\0\0"), 0)),
+        sherd_etcd_step("request_put", sherd_etcd_put((struct sherd_bytes){names.value, names.size},
+                                                      TEXT("old"), 0)));
+    const struct sherd_etcd_request request = {
+        .method = "kv/txn", .body = sherd_etcd_txn(json_array(), steps, json_array())};
+
+    assert_int_equal(sherd_etcd_call(etcd, request, &reply), 0);
+    map.term = SHERD_TERM_GAP;
+
+    uint64_t version = (UINT64_C(1) << 40) + (uint64_t)sherd_etcd_revision(reply);
+
+    json_decref(reply);
+    assert_int_equal(get(TEXT("key"), 1).revision, version);
+    assert_memory_equal(result_of_job().value.data, "old", 3);
+    assert_int_equal(swap(version, 1'800'000'000'000).outcome, SHERD_OK);
+    assert_true(result_of_job().revision > version);
+}
+
+/* Returns whether the job has ended. */
+static bool fail_to_move_on(uint8_t operation, int status)
+{
+    assert_int_equal(begin(TEXT("key"), (struct sherd_raft_request){.operation = operation}), 0);
+    job->now_ms = 1'900'000'000'000;
+    json_decref(sherd_raft_job_request(job, "/").body);
+    return sherd_raft_job_take(job, "/", status, nullptr);
+}
+
+static void a_failure_to_move_the_second_on_changes_nothing(void **)
+{
+    assert_true(fail_to_move_on(SHERD_RAFT_PUT, -ETIMEDOUT));
+    assert_int_equal(result_of_job().outcome, SHERD_NO_QUORUM);
+    assert_true(fail_to_move_on(SHERD_RAFT_PUT, -ENOSPC));
+    assert_int_equal(result_of_job().outcome, SHERD_FULL);
+    assert_false(fail_to_move_on(SHERD_RAFT_DELETE, -ENOSPC)); /* a delete makes space */
+    json_decref(sherd_raft_job_request(job, "/").body);
+    assert_int_equal(job->next_second, 0);
 }
 
 static void pages_have_each_valid_key_of_the_prefix_once(void **state)
@@ -243,8 +328,9 @@ static void users_get_a_quarter_of_the_quota(void **state)
     (void)state;
     for (size_t i = 0; i < LEN(rows); i++) {
         json_t *status = json_loads(rows[i].status, 0, NULL);
+        struct sherd_etcd_status read = sherd_etcd_status_of(status);
 
-        assert_int_equal(sherd_raft_space_is_exhausted(status), rows[i].is_exhausted);
+        assert_int_equal(sherd_raft_space_is_exhausted(&read), rows[i].is_exhausted);
         json_decref(status);
     }
 }
@@ -255,7 +341,10 @@ int main(int argc, char **argv)
     static const struct CMUnitTest tests[] = {
         CASE(what_was_seen_to_expire_stays_gone_for_a_slower_clock),
         CASE(a_conflict_brings_the_value_and_changes_nothing),
-        CASE(no_version_of_an_earlier_term_matches),
+        CASE(a_version_names_its_value_through_seconds_and_terms),
+        CASE(versions_grow_among_servers_whose_clocks_differ),
+        CASE(a_value_without_a_base_keeps_its_version),
+        CASE(a_failure_to_move_the_second_on_changes_nothing),
         CASE(pages_have_each_valid_key_of_the_prefix_once),
         CASE(malformed_requests_are_refused),
         CASE(a_write_that_may_have_happened_is_uncertain),

@@ -10,7 +10,7 @@
 etcd_holds() { # KEY...: each has two keys in etcd, and there are no others
     wanted_keys=$(printf '%s\n' "$@" "$@" | sort)
     deadline=$(($(date +%s) + 60))
-    until [ "$(etcd_keys /sherd/ | sed -n 's|.*/raft/.*/||p' | sort)" = "$wanted_keys" ]; do
+    until [ "$(etcd_keys /sherd/ | sed -n 's|.*/raft/.*/[mv]/.*/||p' | sort)" = "$wanted_keys" ]; do
         [ "$(date +%s)" -lt $deadline ] || fail "etcd holds not just $*: $(etcd_keys /sherd/)"
         sleep 0.3
     done
