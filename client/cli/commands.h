@@ -20,6 +20,8 @@ extern const struct cli_command cli_take, cli_attrs;
 extern const struct cli_command cli_where, cli_alloc;
 /* refresh.c */
 extern const struct cli_command cli_refresh;
+/* unwritten.c */
+extern const struct cli_command cli_origin_ls, cli_origin_discard;
 /* txn.c */
 extern const struct cli_command cli_txn;
 /* undecided.c */

@@ -81,6 +81,8 @@ static const struct cli_command *const commands[] = {
     &cli_ns_create,
     &cli_ns_set,
     &cli_ns_drop,
+    &cli_origin_ls,
+    &cli_origin_discard,
     &cli_txn_ls,
     &cli_txn_resolve,
     &cli_txn,

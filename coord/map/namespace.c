@@ -37,6 +37,9 @@ bool sherd_namespace_take_rules(struct sherd_namespace *ns, const struct sherd_n
     if (rules & SHERD_RULE_HOT) ns->hot_percent = from->hot_percent;
     if (rules & SHERD_RULE_ORIGIN) memcpy(ns->origin, from->origin, sizeof(ns->origin));
     if (rules & SHERD_RULE_WRITE_MODE) ns->write_mode = from->write_mode;
+    /* It leaves an origin only with an empty journal. */
+    ns->wrote_behind = sherd_namespace_has_journal(&old) && ns->write_mode == SHERD_WRITE_THROUGH &&
+                       memcmp(ns->origin, old.origin, sizeof(old.origin)) == 0;
     return ns->min_shards != old.min_shards || ns->compress != old.compress ||
            ns->shed_parity != old.shed_parity || ns->value_bytes_max != old.value_bytes_max ||
            ns->ttl_ms != old.ttl_ms || ns->quota_bytes != old.quota_bytes ||

@@ -71,6 +71,7 @@ struct sherd_namespace {
     uint8_t pool;             /* the pool whose nodes hold it; 0: `default`, which has all nodes */
     uint8_t hot_percent;      /* on disk: the share of a node's memory for its hot shards */
     uint8_t write_mode;       /* enum sherd_write_mode */
+    uint8_t wrote_behind;     /* 1: it writes through, to an origin that it has written behind to */
     uint8_t search;           /* 1: gateways keep a full-text index of its values */
     uint16_t tenant;          /* the tenant that pays for it; 0: none */
     uint32_t value_bytes_max; /* 0: as large as any */
@@ -112,12 +113,24 @@ bool sherd_namespace_is_name(const char *name);
 bool sherd_namespace_take_rules(struct sherd_namespace *ns, const struct sherd_namespace *from,
                                 uint16_t rules);
 
+/* Whether it may hold acknowledged writes that its origin lacks. */
+static inline bool sherd_namespace_has_journal(const struct sherd_namespace *ns)
+{
+    return ns->write_mode == SHERD_WRITE_BEHIND || ns->wrote_behind;
+}
+
+/* Whether nothing is lost with its partitions. A cache with a journal is guarded like a store. */
+static inline bool sherd_namespace_is_expendable(const struct sherd_namespace *ns)
+{
+    return ns->kind == SHERD_CACHE && !sherd_namespace_has_journal(ns);
+}
+
 /* How many voters must hold a new write before it is acknowledged. By default a store with two or
  * more parity shards needs k + 1, so that the next failure does not lose the value. */
 static inline uint8_t sherd_namespace_min_shards(const struct sherd_namespace *ns)
 {
     if (ns->min_shards != 0) return ns->min_shards;
-    return (uint8_t)(ns->k + (ns->kind == SHERD_STORE && ns->m >= 2));
+    return (uint8_t)(ns->k + (!sherd_namespace_is_expendable(ns) && ns->m >= 2));
 }
 
 /* Whether `min_shards` is 0, or a number that the code of `ns` can satisfy. */

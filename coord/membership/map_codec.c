@@ -32,6 +32,7 @@ enum {
     CHECKSUM_BYTES = 8,
     REPORT_FIXED_BYTES = 2 + 8 * 8 + 4 + 2 + 1 + 1 + 2,
     REPORT_SETS = 5,
+    WROTE_BEHIND = 0x80, /* beside the write mode */
     PARTITION_LOST = 1,
     PARTITION_SALVAGE = 2,
     PARTITION_MOVE = 4,
@@ -171,7 +172,7 @@ static uint8_t *put_namespace(uint8_t *at, const struct sherd_namespace *ns)
     at = sherd_bytes_put_u64(at, ns->quota_bytes);
     at = sherd_bytes_put_u8(at, ns->pool);
     at = sherd_bytes_put_u8(at, ns->hot_percent);
-    at = sherd_bytes_put_u8(at, ns->write_mode);
+    at = sherd_bytes_put_u8(at, ns->write_mode | (ns->wrote_behind ? WROTE_BEHIND : 0));
     at = sherd_bytes_put_u8(at, ns->search);
     at = sherd_bytes_put_u16(at, ns->tenant);
     at = put_text(at, text_of(ns->origin, SHERD_ORIGIN_BYTES_MAX));
@@ -460,6 +461,8 @@ static void take_namespace(struct sherd_bytes_reader *b, uint16_t format,
         out->pool = sherd_bytes_take_u8(b);
         out->hot_percent = sherd_bytes_take_u8(b);
         out->write_mode = sherd_bytes_take_u8(b);
+        out->wrote_behind = out->write_mode == (SHERD_WRITE_THROUGH | WROTE_BEHIND);
+        if (out->wrote_behind) out->write_mode = SHERD_WRITE_THROUGH;
         out->search = sherd_bytes_take_u8(b);
         out->tenant = sherd_bytes_take_u16(b);
         take_text(b, out->origin, SHERD_ORIGIN_BYTES_MAX);

@@ -42,7 +42,7 @@ static bool is_store(const struct sherd_map *map, uint16_t index)
 {
     const struct sherd_namespace *ns = sherd_namespaces_of_partition(&map->namespaces, index);
 
-    return ns && ns->kind != SHERD_CACHE && !map->partitions[index].lost;
+    return ns && !sherd_namespace_is_expendable(ns) && !map->partitions[index].lost;
 }
 
 /* Others count if they are alive, and were heard at `since_ms` or later. */

@@ -279,7 +279,7 @@ static bool is_cache(const struct sherd_membership *m, uint16_t index)
 {
     const struct sherd_namespace *ns = namespace_of(m, index);
 
-    return ns && ns->kind == SHERD_CACHE;
+    return ns && sherd_namespace_is_expendable(ns);
 }
 
 /* Whether the quorums alone say that every value can be read from these slots. */

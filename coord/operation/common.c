@@ -1,6 +1,7 @@
 /* common.c - what the phases of an operation share: waiting, ballots, the end. */
 #include "coord/map/decision.h"
 #include "coord/operation/phases.h"
+#include "coord/wire/origin.h"
 
 void sherd_op_bind(struct sherd_turn *t)
 {
@@ -56,7 +57,7 @@ bool sherd_op_is_cached(const struct sherd_operation *op)
 {
     const struct sherd_namespace *ns = sherd_namespaces_of_key(&op->map->namespaces, op->key);
 
-    return ns && ns->kind == SHERD_CACHE;
+    return ns && ns->kind == SHERD_CACHE && !sherd_origin_is_journal_entry(op->key);
 }
 
 uint8_t sherd_op_min_shards(const struct sherd_operation *op)
@@ -65,7 +66,8 @@ uint8_t sherd_op_min_shards(const struct sherd_operation *op)
     struct sherd_ballot transaction;
 
     if (!ns || op->is_unnoticed || sherd_decision_parse(op->key, &transaction)) return 0;
-    return sherd_namespace_min_shards(ns);
+    /* Of a cache with a journal, only that needs the redundancy of a store. */
+    return ns->min_shards == 0 && sherd_op_is_cached(op) ? ns->k : sherd_namespace_min_shards(ns);
 }
 
 uint64_t sherd_op_backoff_max_us(const struct sherd_operation *op)
@@ -120,7 +122,10 @@ bool sherd_op_meets_loss(struct sherd_turn *t, enum sherd_phase resume)
     struct sherd_operation *op = t->op;
 
     if (!op->partition->lost) return false;
-    if (op->asked_map && !sherd_op_is_cached(op)) { /* a cache begins anew by itself */
+
+    const struct sherd_namespace *ns = sherd_namespaces_of_key(&op->map->namespaces, op->key);
+
+    if (op->asked_map && !(ns && sherd_namespace_is_expendable(ns))) { /* that begins anew */
         sherd_op_finish(t, op->alive ? SHERD_UNCERTAIN : SHERD_LOST);
     } else {
         sherd_op_refresh(t, resume, 0);

@@ -61,7 +61,8 @@ static bool may_retain(const struct sherd_partitions *all, const struct sherd_ma
     const struct sherd_namespace *before = sherd_namespaces_of_partition(&all->namespaces, index);
     const struct sherd_namespace *ns = sherd_namespaces_of_partition(&map->namespaces, index);
 
-    return ns && ns->kind == SHERD_STORE && (all->version == 0 || (before && before->id == ns->id));
+    return ns && !sherd_namespace_is_expendable(ns) &&
+           (all->version == 0 || (before && before->id == ns->id));
 }
 
 /* Returns whether the data held so far must go. */

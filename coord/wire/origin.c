@@ -12,11 +12,47 @@ enum {
     SIZES_BYTES = 2 + 4, /* of the attributes and of the value */
 };
 
+static bool is_reserved_with(struct sherd_bytes key, struct sherd_bytes prefix)
+{
+    return sherd_key_is_reserved(key) && sherd_bytes_has_prefix(sherd_key_of_caller(key), prefix);
+}
+
 bool sherd_origin_is_record(struct sherd_bytes key)
 {
-    const struct sherd_bytes prefix = {SHERD_ORIGIN_RECORDS, sizeof(SHERD_ORIGIN_RECORDS) - 1};
+    return is_reserved_with(
+        key, (struct sherd_bytes){SHERD_ORIGIN_RECORDS, sizeof(SHERD_ORIGIN_RECORDS) - 1});
+}
 
-    return sherd_key_is_reserved(key) && sherd_bytes_has_prefix(sherd_key_of_caller(key), prefix);
+bool sherd_origin_is_journal_entry(struct sherd_bytes key)
+{
+    return is_reserved_with(
+        key, (struct sherd_bytes){SHERD_ORIGIN_JOURNAL, sizeof(SHERD_ORIGIN_JOURNAL) - 1});
+}
+
+size_t sherd_origin_refusal_encode(const struct sherd_origin_refusal *r,
+                                   uint8_t out[static SHERD_ORIGIN_REFUSAL_BYTES_MAX])
+{
+    struct sherd_bytes reason = r->reason;
+
+    if (reason.size > SHERD_ORIGIN_REFUSAL_BYTES_MAX - BALLOT_BYTES)
+        reason.size = SHERD_ORIGIN_REFUSAL_BYTES_MAX - BALLOT_BYTES;
+    return (size_t)(sherd_bytes_put(put_ballot(out, r->version), reason) - out);
+}
+
+int sherd_origin_refusal_decode(struct sherd_bytes record, struct sherd_origin_refusal *out)
+{
+    if (record.size < BALLOT_BYTES) return -EBADMSG;
+
+    struct sherd_bytes_reader in = sherd_bytes_read(record);
+
+    out->version = take_ballot(&in);
+    out->reason = sherd_bytes_take(&in, sherd_bytes_left(&in));
+    return 0;
+}
+
+static bool has_write_fields(const struct sherd_origin_request *r)
+{
+    return r->operation == SHERD_ORIGIN_WRITE || r->operation == SHERD_ORIGIN_DISCARD;
 }
 
 static void put_content(uint8_t *at, struct sherd_bytes attributes, struct sherd_bytes value)
@@ -41,7 +77,7 @@ static int end_of(const struct sherd_bytes_reader *in)
 
 size_t sherd_origin_request_bytes(const struct sherd_origin_request *r)
 {
-    if (r->operation != SHERD_ORIGIN_WRITE) return READ_BYTES;
+    if (!has_write_fields(r)) return READ_BYTES;
     return WRITE_BYTES + SIZES_BYTES + r->attributes.size + r->value.size;
 }
 
@@ -49,7 +85,7 @@ void sherd_origin_request_encode(const struct sherd_origin_request *r, uint8_t *
 {
     uint8_t *at = sherd_bytes_put_u32(sherd_bytes_put_u8(out, r->operation), r->timeout_ms);
 
-    if (r->operation != SHERD_ORIGIN_WRITE) return;
+    if (!has_write_fields(r)) return;
     at = sherd_bytes_put_u8(at, r->kind);
     at = sherd_bytes_put_u8(at, r->use_expect);
     at = put_ballot(at, r->expect);
@@ -94,8 +130,8 @@ int sherd_origin_request_decode(struct sherd_bytes body, struct sherd_origin_req
 
     *out = (struct sherd_origin_request){.operation = sherd_bytes_take_u8(&in)};
     out->timeout_ms = sherd_bytes_take_u32(&in);
-    sherd_bytes_require(&in, out->operation <= SHERD_ORIGIN_WRITE);
-    if (out->operation == SHERD_ORIGIN_WRITE) take_write(&in, out);
+    sherd_bytes_require(&in, out->operation <= SHERD_ORIGIN_DISCARD);
+    if (has_write_fields(out)) take_write(&in, out);
     return end_of(&in);
 }
 

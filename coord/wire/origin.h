@@ -6,11 +6,14 @@
  *
  *   FETCH     makes sure that the cache has the origin's value. After OK the client reads again
  *   REFRESH   replaces what is cached by what the origin has, or drops it if the origin has nothing
+ *   HOLD      a FETCH for a write that depends on the value: it caches even an uncacheable one,
+ *             for a moment
+ *   DISCARD   gives up the journal entry whose version is `expect`, and the cached value
  *   WRITE     carries out a caller's write, in the origin and in the cache, at most once
  *
  * The outcomes of a RESULT, beside those that the write has in any namespace:
  *
- *   NOT_FOUND        FETCH, REFRESH: the origin has no such key
+ *   NOT_FOUND        FETCH, REFRESH, HOLD: the origin has no such key. DISCARD: there is no entry
  *   ORIGIN_FAILED    the origin is down, too slow or gave an error; `value` says which. Nothing
  *                    changed
  *   UNCERTAIN        a write that may or may not take effect; it must not be sent again.
@@ -22,21 +25,39 @@
 #ifndef SHERD_COORD_WIRE_ORIGIN_H
 #define SHERD_COORD_WIRE_ORIGIN_H
 
+#include <string.h>
+
+#include "coord/base/bytes.h"
 #include "coord/wire/wire.h"
 
 /* The reserved keys that begin with the first are the agents' own, and are never evicted. The
- * second is followed by a caller's key whose newest write the origin lacks. */
+ * second is followed by a caller's key whose newest write the origin lacks. If the origin has
+ * refused that write, the third has the entry's version as a ballot, and then the reason. */
 #define SHERD_ORIGIN_RECORDS "\001origin/"
 #define SHERD_ORIGIN_JOURNAL SHERD_ORIGIN_RECORDS "j"
+#define SHERD_ORIGIN_REFUSAL SHERD_ORIGIN_RECORDS "lr" /* a claim, like the locks */
 
 /* The numbers are wire format. */
-enum sherd_origin_operation { SHERD_ORIGIN_FETCH, SHERD_ORIGIN_REFRESH, SHERD_ORIGIN_WRITE };
+enum sherd_origin_operation {
+    SHERD_ORIGIN_FETCH,
+    SHERD_ORIGIN_REFRESH,
+    SHERD_ORIGIN_WRITE,
+    SHERD_ORIGIN_HOLD,
+    SHERD_ORIGIN_DISCARD,
+};
+
+enum { SHERD_ORIGIN_REFUSAL_BYTES_MAX = 512 };
+
+struct sherd_origin_refusal {
+    struct sherd_ballot version; /* of the journal entry */
+    struct sherd_bytes reason;
+};
 
 struct sherd_origin_request {
     uint8_t operation;
     uint32_t timeout_ms; /* the node answers about so long after its arrival, at the latest */
 
-    /* Only of a WRITE: the members of struct sherd_op. */
+    /* Only of a WRITE or DISCARD: the members of struct sherd_op. */
     uint8_t kind; /* a public enum sherd_op_kind that writes */
     bool use_expect;
     struct sherd_ballot expect;
@@ -50,8 +71,8 @@ struct sherd_origin_request {
 
 struct sherd_origin_result {
     enum sherd_outcome outcome;
-    /* After OK to a FETCH or REFRESH: the cache has no space for the value, so it is here, with a
-     * version that was never stored. */
+    /* After OK to a FETCH or REFRESH: the value is uncacheable or the cache has no space for it, so
+     * it is here, with a version that was never stored. */
     bool is_uncached;
     /* Of a WRITE: the results of struct sherd_op. */
     struct sherd_ballot version;
@@ -69,6 +90,21 @@ static inline bool sherd_origin_body_is_write(struct sherd_bytes body)
 
 /* Whether a key, as nodes know it, is one of the agents' records. */
 bool sherd_origin_is_record(struct sherd_bytes key);
+bool sherd_origin_is_journal_entry(struct sherd_bytes key);
+
+/* The reserved key of a caller's key with one of these prefixes. It borrows from `buffer`. */
+static inline struct sherd_bytes sherd_origin_record_key(const char *prefix, struct sherd_bytes key,
+                                                         uint8_t *buffer)
+{
+    uint8_t *end = sherd_bytes_put(buffer, (struct sherd_bytes){prefix, strlen(prefix)});
+
+    return (struct sherd_bytes){buffer, (size_t)(sherd_bytes_put(end, key) - buffer)};
+}
+
+/* The encoder returns the size, and cuts a long reason short. The decoder returns 0 or -EBADMSG. */
+size_t sherd_origin_refusal_encode(const struct sherd_origin_refusal *r,
+                                   uint8_t out[static SHERD_ORIGIN_REFUSAL_BYTES_MAX]);
+int sherd_origin_refusal_decode(struct sherd_bytes record, struct sherd_origin_refusal *out);
 
 /* The encoders write exactly as many bytes as the `_bytes` functions say. The decoders return 0 or
  * -EBADMSG, and their results borrow from the body. */

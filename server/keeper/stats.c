@@ -120,7 +120,7 @@ static bool is_worn(const struct sherd_membership *m, uint16_t index)
     const struct sherd_partition *p = &m->map->partitions[index];
     const struct sherd_namespace *ns = sherd_namespaces_of_partition(&m->map->namespaces, index);
 
-    if (p->k == 0 || p->lost || !ns || ns->kind == SHERD_CACHE) return false;
+    if (p->k == 0 || p->lost || !ns || sherd_namespace_is_expendable(ns)) return false;
     if (p->open_count < 2 && p->voters == sherd_slots_below(sherd_partition_slots(p))) return false;
     for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
         if (!sherd_succession_suffices(m, p, p->voters & ~sherd_slot(sherd_slots_first(rest))))

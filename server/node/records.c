@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/base/log.h"
+#include "coord/wire/origin.h"
 
 enum { UNREADABLE_REPAIR_MS = 1000 }; /* the fault may have passed by then */
 
@@ -32,7 +33,7 @@ static bool note_unreadable(struct sherd_records *records, const struct sherd_st
         sherd_namespaces_of_partition(&records->partitions->namespaces, key->partition);
     enum sherd_unreadable_age age;
 
-    if (ns && ns->kind == SHERD_CACHE) return false;
+    if (ns && ns->kind == SHERD_CACHE && !sherd_origin_is_journal_entry(key->key)) return false;
     if (!records->damage.unreadable.is_any)
         log_warn("the disk does not give a shard: look at the disk; 'sherd status' names the keys");
     age = sherd_unreadable_note(&records->damage.unreadable, key->hash, records->clock->now_ms);

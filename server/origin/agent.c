@@ -13,6 +13,7 @@
 #include "server/origin/backlog.h"
 #include "server/origin/fetch.h"
 #include "server/origin/finder.h"
+#include "server/origin/mounts.h"
 #include "server/origin/write.h"
 
 enum {
@@ -26,6 +27,9 @@ enum {
     GRACE_MS = 2000, /* for the jobs under way in a server that stops */
     SEARCH_PAUSE_MS = 5000,
     SEARCH_PAUSE_FACTOR = 20, /* times what the last search took, if that is longer */
+    NOTE_PAUSE_MS = 5000,     /* after a failure to note the folder origins */
+    STOP_PATIENCE_MS = 3000,  /* for a journal that does not shrink */
+    STOP_MS_MAX = 10000,
 };
 
 struct thread {
@@ -44,6 +48,7 @@ struct sherd_agent {
     struct sherd_origin_counters counters;
     atomic_bool is_stopping, has_ended;
     _Atomic uint64_t next_warning_us[SHERD_WORKER_WARNINGS];
+    _Atomic uint64_t mount_notes[SHERD_NAMESPACES_MAX];
     uint64_t review_us; /* the service's own */
 
     pthread_mutex_t mutex; /* for all that follows */
@@ -55,6 +60,13 @@ struct sherd_agent {
     size_t waiting_bytes;
     struct sherd_backlog backlog;
     bool has_dropped_keys; /* the backlog had no space for some */
+    uint64_t note_due_us;  /* of the folder origins; UINT64_MAX: they are noted */
+    bool is_noting;
+    struct {
+        uint64_t began_us; /* 0: the server is not about to stop */
+        uint64_t progress_us;
+        uint64_t least; /* sendable entries in the cluster, of all searches since it began */
+    } last_flush;
     size_t thread_count, idle_count;
     struct thread threads[THREADS_MAX], finder;
 };
@@ -117,7 +129,8 @@ static void dequeue(struct sherd_agent *a, struct sherd_origin_job *job)
 
 static bool is_write(const struct sherd_origin_job *job)
 {
-    return job->request.operation == SHERD_ORIGIN_WRITE;
+    return job->request.operation == SHERD_ORIGIN_WRITE ||
+           job->request.operation == SHERD_ORIGIN_DISCARD;
 }
 
 /* A slow origin leaves a quarter of the workers to the other namespaces. */
@@ -146,10 +159,17 @@ static struct sherd_origin_job *take_job(struct sherd_agent *a)
     return job;
 }
 
-static void add_to_backlog(struct sherd_agent *a, const struct sherd_origin_key *key)
+static void count_backlog(struct sherd_agent *a)
 {
-    if (!sherd_backlog_add(&a->backlog, key)) a->has_dropped_keys = true;
     atomic_store(&a->counters.unwritten, a->backlog.count);
+    atomic_store(&a->counters.failing, a->backlog.failed);
+}
+
+static void add_to_backlog(struct sherd_agent *a, const struct sherd_origin_key *key,
+                           bool was_found)
+{
+    if (!sherd_backlog_add(&a->backlog, key, was_found)) a->has_dropped_keys = true;
+    count_backlog(a);
 }
 
 /* Ends the jobs whose deadline is before `time_us`. Nothing of them was done. */
@@ -214,6 +234,7 @@ static void serve_fetch(struct thread *t, struct sherd_origin_job *job)
 {
     struct sherd_worker *w = &t->worker;
     struct sherd_fetch fetch = {.is_refresh = job->request.operation == SHERD_ORIGIN_REFRESH,
+                                .must_cache = job->request.operation == SHERD_ORIGIN_HOLD,
                                 .gather = gather_misses,
                                 .context = t};
     struct sherd_origin_result result = {.outcome = sherd_fetch_run(w, &fetch)};
@@ -224,6 +245,7 @@ static void serve_fetch(struct thread *t, struct sherd_origin_job *job)
         result.is_uncached = true;
         result.version = sherd_ballot_of(fetch.value.version);
         result.value = (struct sherd_bytes){fetch.value.data, fetch.value.size};
+        result.attributes = (struct sherd_bytes){fetch.attributes, fetch.attributes_size};
     }
     /* After a timeout the others try for themselves, since they may have more time. */
     if (!fetch.is_uncached && result.outcome != SHERD_NOT_FOUND && !sherd_worker_is_late(w))
@@ -234,7 +256,7 @@ static void serve_fetch(struct thread *t, struct sherd_origin_job *job)
     sherd_value_fini(&fetch.value);
 }
 
-/* This and the next are entered and left with the mutex. */
+/* This and the next two are entered and left with the mutex. */
 static void serve(struct thread *t, struct sherd_origin_job *job)
 {
     struct sherd_agent *a = t->agent;
@@ -247,13 +269,15 @@ static void serve(struct thread *t, struct sherd_origin_job *job)
 
     if (outcome != SHERD_OK)
         sherd_origin_job_end(job, outcome);
+    else if (job->request.operation == SHERD_ORIGIN_DISCARD)
+        sherd_origin_discard(&t->worker, job);
     else if (is_write(job))
         is_unsettled = sherd_origin_write(&t->worker, job);
     else
         serve_fetch(t, job);
     pthread_mutex_lock(&a->mutex);
     t->job = NULL;
-    if (is_unsettled) add_to_backlog(a, &job->key);
+    if (is_unsettled) add_to_backlog(a, &job->key, false);
     TAILQ_INSERT_TAIL(&a->ended, job, link);
     move_jobs(&a->ended, &t->joined);
     atomic_store(&a->has_ended, true);
@@ -264,34 +288,62 @@ static void settle(struct thread *t, struct sherd_backlog_item *item)
 {
     struct sherd_agent *a = t->agent;
     struct sherd_worker *w = &t->worker;
+    bool was_found = item->was_found;
 
+    item->was_found = false;
     begin_work(t);
 
     enum sherd_outcome outcome =
         sherd_worker_aim(w, &item->key, sherd_clock_now_us() + FLUSH_MS * UINT64_C(1000));
 
-    if (outcome == SHERD_OK) outcome = sherd_origin_settle(w);
+    if (outcome == SHERD_OK) outcome = sherd_origin_settle(w, was_found);
     pthread_mutex_lock(&a->mutex);
     sherd_backlog_give_back(&a->backlog, item, outcome, sherd_clock_now_us());
-    atomic_store(&a->counters.unwritten, a->backlog.count);
+    count_backlog(a);
 }
 
-/* Returns false if there is nothing to do. A quarter of the workers may flush at a time. */
+/* A worker does it, because a file system that hangs must not hold up the finder. */
+static void note_folders(struct thread *t)
+{
+    struct sherd_agent *a = t->agent;
+
+    a->is_noting = true;
+    a->note_due_us = UINT64_MAX;
+    begin_work(t);
+
+    bool is_done = sherd_mounts_note_all(&t->worker);
+
+    pthread_mutex_lock(&a->mutex);
+    a->is_noting = false;
+    if (!is_done && a->note_due_us == UINT64_MAX)
+        a->note_due_us = sherd_clock_now_us() + NOTE_PAUSE_MS * UINT64_C(1000);
+}
+
+static bool must_note(const struct sherd_agent *a)
+{
+    return a->map_version != 0 && !a->is_noting && a->note_due_us <= sherd_clock_now_us();
+}
+
+/* Returns false if there is nothing to do. A quarter of the workers may flush at a time, and
+ * three quarters before a stop. */
 static bool work(struct thread *t)
 {
     struct sherd_agent *a = t->agent;
     struct sherd_origin_job *job = take_job(a);
-    struct sherd_backlog_item *item = !job && a->backlog.taken < a->thread_max / 4
+    size_t flushers = a->thread_max / 4 * (a->last_flush.began_us != 0 ? 3 : 1);
+    struct sherd_backlog_item *item = !job && a->backlog.taken < flushers
                                           ? sherd_backlog_take(&a->backlog, sherd_clock_now_us())
                                           : NULL;
 
-    if (!job && !item) return false;
+    if (!job && !item && !must_note(a)) return false;
     a->idle_count--;
     if (!TAILQ_EMPTY(&a->waiting) || a->backlog.count > a->backlog.taken) call_worker(a);
     if (job)
         serve(t, job);
-    else
+    else if (item)
         settle(t, item);
+    else
+        note_folders(t);
     a->idle_count++;
     return true;
 }
@@ -323,7 +375,7 @@ static void on_found(void *context, const struct sherd_origin_key *key)
     struct sherd_agent *a = context;
 
     pthread_mutex_lock(&a->mutex);
-    add_to_backlog(a, key);
+    add_to_backlog(a, key, true);
     pthread_mutex_unlock(&a->mutex);
 }
 
@@ -332,9 +384,16 @@ static bool is_search_due(const struct sherd_agent *a, bool has_new_map, uint64_
                           uint64_t took_us)
 {
     if (a->map_version == 0) return false;
+    if (a->last_flush.began_us != 0) return idle_us >= TICK_MS * UINT64_C(1000);
     if (a->has_dropped_keys && a->backlog.count == 0) return true;
     return idle_us >= SEARCH_PAUSE_MS * UINT64_C(1000) &&
            (has_new_map || idle_us >= took_us * SEARCH_PAUSE_FACTOR);
+}
+
+/* A search that has not seen everything may raise a count, but not lower it. */
+static void count_stuck(_Atomic uint64_t *counter, uint64_t count, bool is_complete)
+{
+    if (is_complete || count > atomic_load(counter)) atomic_store(counter, count);
 }
 
 static void *run_finder(void *context)
@@ -350,9 +409,12 @@ static void *run_finder(void *context)
 
         finder.looks_everywhere = searched_version != version;
         if (!is_search_due(a, finder.looks_everywhere, now_us - ended_us, took_us)) {
-            wait_ms(a, &a->has_news, SEARCH_PAUSE_MS / 10);
+            wait_ms(a, &a->has_news, a->last_flush.began_us != 0 ? TICK_MS : SEARCH_PAUSE_MS / 10);
             continue;
         }
+
+        bool is_last_flush = a->last_flush.began_us != 0;
+
         a->has_dropped_keys = false;
         begin_work(t);
 
@@ -363,7 +425,13 @@ static void *run_finder(void *context)
          */
         took_us = is_complete && !finder.looks_everywhere ? ended_us - now_us : 0;
         if (is_complete) searched_version = version;
+        count_stuck(&a->counters.refused, finder.refused.count, is_complete);
+        count_stuck(&a->counters.lost, finder.lost, is_complete);
         pthread_mutex_lock(&a->mutex);
+        if (is_last_flush && is_complete && finder.sendable < a->last_flush.least) {
+            a->last_flush.least = finder.sendable;
+            a->last_flush.progress_us = ended_us;
+        }
     }
     close_worker(t);
     pthread_mutex_unlock(&a->mutex);
@@ -393,7 +461,8 @@ int sherd_agent_start(const struct sherd_conf *conf, const struct sherd_keys *ke
                                      .keys = keys,
                                      .counters = &a->counters,
                                      .is_stopping = &a->is_stopping,
-                                     .next_warning_us = a->next_warning_us};
+                                     .next_warning_us = a->next_warning_us,
+                                     .mount_notes = a->mount_notes};
     a->notice = notice;
     a->thread_max = MIN(MAX(LINKS_MAX / conf->node_count, THREADS_MIN), THREADS_MAX);
     TAILQ_INIT(&a->waiting);
@@ -412,6 +481,24 @@ int sherd_agent_start(const struct sherd_conf *conf, const struct sherd_keys *ke
     else
         *out = a;
     return rc;
+}
+
+/* The other agents need this node's shards, so it waits for their entries too. */
+bool sherd_agent_flush_before_stop(struct sherd_agent *a, uint64_t now_us)
+{
+    pthread_mutex_lock(&a->mutex);
+    if (a->last_flush.began_us == 0) {
+        a->last_flush.began_us = a->last_flush.progress_us = now_us;
+        a->last_flush.least = UINT64_MAX;
+        pthread_cond_signal(&a->has_news);
+    }
+
+    bool goes_on = a->last_flush.least != 0 &&
+                   now_us < a->last_flush.progress_us + STOP_PATIENCE_MS * UINT64_C(1000) &&
+                   now_us < a->last_flush.began_us + STOP_MS_MAX * UINT64_C(1000);
+
+    pthread_mutex_unlock(&a->mutex);
+    return goes_on;
 }
 
 static bool is_serving(const struct sherd_agent *a)
@@ -461,6 +548,7 @@ int sherd_agent_set_map(struct sherd_agent *a, struct sherd_bytes map, uint64_t 
     a->map = copy;
     a->map_size = map.size;
     a->map_version = version;
+    a->note_due_us = 0;
     pthread_cond_signal(&a->has_news);
     pthread_mutex_unlock(&a->mutex);
     return 0;
@@ -490,7 +578,8 @@ void sherd_agent_take(struct sherd_agent *a, uint64_t now_us, struct sherd_origi
     if (is_tick) {
         a->review_us = now_us + TICK_MS * UINT64_C(1000);
         end_waiting(a, now_us, SHERD_TIMEOUT);
-        if (a->backlog.count > a->backlog.taken || !TAILQ_EMPTY(&a->waiting)) call_worker(a);
+        if (a->backlog.count > a->backlog.taken || !TAILQ_EMPTY(&a->waiting) || must_note(a))
+            call_worker(a);
     }
     atomic_store(&a->has_ended, false);
     move_jobs(ended, &a->ended);

@@ -20,6 +20,10 @@ struct sherd_agent;
 int sherd_agent_start(const struct sherd_conf *conf, const struct sherd_keys *keys, int notice,
                       struct sherd_agent **out);
 
+/* Has the journals flushed in haste. Returns true while the service should go on for that: until
+ * they are empty or have not shrunk for three seconds, and for at most ten. */
+bool sherd_agent_flush_before_stop(struct sherd_agent *a, uint64_t now_us);
+
 /* Begins no more jobs, gives those under way two seconds, and adds all others to `ended`. Only
  * sherd_agent_join() may follow. */
 void sherd_agent_interrupt(struct sherd_agent *a, struct sherd_origin_jobs *ended);

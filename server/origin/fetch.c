@@ -1,11 +1,16 @@
 #include "server/origin/fetch.h"
 
 #include <sherd/async.h>
+#include <sherd/attributes.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "client/base/clock.h"
+#include "server/origin/calls.h"
 #include "server/origin/journal.h"
+
+/* A value above 4 MiB, or one that a write depends on, can only be used from the cache. */
+static constexpr uint64_t UNCACHEABLE_MS = 2000;
 
 /* Where the origin's bytes go: into memory, and into an upload once they are too many. */
 struct intake {
@@ -13,6 +18,8 @@ struct intake {
     struct sherd_version seen; /* zero: the cache has no space for a marker */
     bool has_value;            /* `seen` is that of a value */
     bool is_lost;              /* ... which is LOST */
+    struct sherd_backend_labels labels;
+    uint8_t attributes[SHERD_FETCH_ATTRIBUTES_SIZE];
     struct sherd_value small;
     size_t capacity;
     uint64_t size;
@@ -82,17 +89,32 @@ static enum sherd_outcome upload(struct intake *in, struct sherd_bytes piece)
     return sherd_put_write(in->upload, piece, &outcome) < 0 ? SHERD_NO_QUORUM : outcome;
 }
 
-/* Only a compare-and-set replaces a LOST marker. */
-static enum sherd_op_kind fill_kind(const struct intake *in)
+/* The write that caches the value, without its bytes. Only a compare-and-set replaces a LOST
+ * marker. The origin can shorten the namespace's expiry, but not extend it. */
+static struct sherd_op fill_of(struct intake *in)
 {
-    return in->is_lost ? SHERD_OP_CAS : SHERD_OP_FILL;
+    const struct sherd_worker *w = in->worker;
+    const struct sherd_bytes type = {in->labels.media_type, strlen(in->labels.media_type)};
+    uint64_t fresh_ms = in->labels.is_uncacheable ? UNCACHEABLE_MS : in->labels.fresh_ms;
+    size_t size = 0;
+
+    if (type.size != 0)
+        sherd_attributes_add(in->attributes, sizeof(in->attributes), &size,
+                             SHERD_ATTRIBUTE_CONTENT_TYPE, type);
+    return (struct sherd_op){
+        .kind = in->is_lost ? SHERD_OP_CAS : SHERD_OP_FILL,
+        .ns = sherd_worker_ns(w),
+        .key = w->key.name,
+        .expect = in->seen,
+        .attributes = {in->attributes, size},
+        .ttl_ms = w->ns.ttl_ms != 0 ? MIN(fresh_ms, w->ns.ttl_ms) : fresh_ms
+    };
 }
 
 static enum sherd_outcome begin_upload(struct intake *in)
 {
     struct sherd_worker *w = in->worker;
-    const struct sherd_op fill = {
-        .kind = fill_kind(in), .ns = sherd_worker_ns(w), .key = w->key.name, .expect = in->seen};
+    const struct sherd_op fill = fill_of(in);
 
     if (is_zero(in->seen)) return SHERD_FULL;
     if (sherd_put_open(w->client, &fill, sherd_clock_ms_until(w->deadline_us), &in->upload) < 0)
@@ -120,46 +142,44 @@ static bool on_piece(void *context, struct sherd_bytes piece)
     return in->outcome == SHERD_OK;
 }
 
-static enum sherd_outcome read_origin(struct intake *in)
-{
-    struct sherd_worker *w = in->worker;
-
-    if (!sherd_worker_backend(w)) return SHERD_ORIGIN_FAILED;
-    atomic_fetch_add(&w->counters->fetches, 1);
-
-    struct sherd_backend_result result = sherd_backend_get(
-        w->backend, w->key.name, (struct sherd_backend_sink){on_piece, in}, w->deadline_us);
-
-    if (in->outcome != SHERD_OK || result.status == SHERD_BACKEND_OK) return in->outcome;
-    if (result.status != SHERD_BACKEND_ABSENT) return sherd_worker_fail(w, &result);
-    atomic_fetch_add(&w->counters->absent, 1);
-    return SHERD_NOT_FOUND;
-}
-
 static enum sherd_outcome read_newest(struct intake *in)
 {
-    struct sherd_journal_entry entry = {0};
+    struct sherd_stored_change entry;
     enum sherd_outcome outcome = sherd_journal_read(in->worker, &entry);
 
-    if (outcome == SHERD_NOT_FOUND) return read_origin(in);
     in->small = entry.stored;
-    return outcome == SHERD_OK && entry.change.is_deletion ? SHERD_NOT_FOUND : outcome;
+    if (outcome != SHERD_NOT_FOUND)
+        return outcome == SHERD_OK && entry.change.is_deletion ? SHERD_NOT_FOUND : outcome;
+    outcome = sherd_origin_get(in->worker, (struct sherd_backend_sink){on_piece, in, &in->labels});
+    return in->outcome != SHERD_OK ? in->outcome : outcome;
+}
+
+static enum sherd_outcome remove_seen(const struct intake *in)
+{
+    struct sherd_op remove = {.kind = SHERD_OP_REMOVE, .expect = in->seen, .use_expect = true};
+
+    return sherd_worker_run(in->worker, &remove);
 }
 
 static enum sherd_outcome store(struct intake *in, struct sherd_fetch *fetch)
 {
     const struct sherd_bytes value = {in->small.data, in->small.size};
-    struct sherd_op fill = {.kind = fill_kind(in),
-                            .value = value,
-                            .expect = in->seen,
-                            .timeout_ms = step_ms_of(in->worker)};
+    struct sherd_op fill = fill_of(in);
     enum sherd_outcome outcome = SHERD_FULL;
 
     if (in->upload) return sherd_put_commit(in->upload, &fill) < 0 ? SHERD_NO_QUORUM : fill.outcome;
-    if (!is_zero(in->seen)) outcome = sherd_worker_run(in->worker, &fill);
-    if (outcome == SHERD_OK || outcome == SHERD_CONFLICT) return outcome;
-    /* A refresh must not succeed while the old value may still be there. */
-    if (in->has_value) return outcome;
+    fill.value = value;
+    fill.timeout_ms = step_ms_of(in->worker);
+    if (in->labels.is_uncacheable && !fetch->must_cache) {
+        outcome = in->has_value ? remove_seen(in) : SHERD_OK;
+        if (outcome != SHERD_OK) return outcome;
+    } else {
+        if (!is_zero(in->seen)) outcome = sherd_worker_run(in->worker, &fill);
+        /* A refresh must not succeed while the old value may still be there. */
+        if (outcome == SHERD_OK || outcome == SHERD_CONFLICT || in->has_value) return outcome;
+    }
+    memcpy(fetch->attributes, in->attributes, fill.attributes.size);
+    fetch->attributes_size = fill.attributes.size;
     fetch->is_uncached = true;
     fetch->value = in->small;
     fetch->value.version = sherd_worker_uncached_version(value);
@@ -170,7 +190,6 @@ static enum sherd_outcome store(struct intake *in, struct sherd_fetch *fetch)
 /* Those who have come during the fetch may be told NOT_FOUND only if nothing was written since. */
 static enum sherd_outcome confirm_absence(struct intake *in, struct sherd_fetch *fetch)
 {
-    struct sherd_op remove = {.kind = SHERD_OP_REMOVE, .expect = in->seen, .use_expect = true};
     struct intake now = {.worker = in->worker};
     enum sherd_outcome outcome;
 
@@ -179,7 +198,7 @@ static enum sherd_outcome confirm_absence(struct intake *in, struct sherd_fetch 
     fetch->is_uncached = is_zero(in->seen);
     if (fetch->is_uncached) return SHERD_NOT_FOUND;
     if (in->has_value) {
-        outcome = sherd_worker_run(in->worker, &remove);
+        outcome = remove_seen(in);
         return outcome == SHERD_OK ? SHERD_NOT_FOUND : outcome;
     }
     if (fetch->gather) fetch->gather(fetch->context);

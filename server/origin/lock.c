@@ -8,17 +8,21 @@
 enum {
     RETRY_US = 10000,
     LATE_START_MS = 500, /* a last step may begin so long after the deadline */
-    MARGIN_MS = LATE_START_MS + SHERD_WORKER_STEP_MS + 1000, /* the rest is for the clocks */
 };
 
-/* Returns OK with the version of a lock that has lapsed, and CONFLICT for one that is held. */
+static_assert(SHERD_LOCK_MARGIN_MS >= LATE_START_MS + SHERD_WORKER_STEP_MS + 1000,
+              "a second is left for the clocks");
+
+/* Returns OK with the version of a lock that has lapsed or is lost, and CONFLICT for one that is
+ * held. */
 static enum sherd_outcome find_lapsed(struct sherd_worker *w, const char *prefix,
                                       struct sherd_version *version)
 {
-    struct sherd_op get = {.kind = SHERD_OP_GET};
+    struct sherd_op get = {.kind = SHERD_OP_GET, .tell_deletion = true};
     uint64_t until_ms = 0;
 
-    if (sherd_worker_run_on(w, prefix, &get) != SHERD_OK) return get.outcome;
+    if (sherd_worker_run_on(w, prefix, &get) != SHERD_OK && get.outcome != SHERD_LOST)
+        return get.outcome;
     if (get.result.size == sizeof(until_ms)) {
         struct sherd_bytes_reader in =
             sherd_bytes_read((struct sherd_bytes){get.result.data, get.result.size});
@@ -37,8 +41,9 @@ static enum sherd_outcome try_take(struct sherd_worker *w, struct sherd_origin_l
         .kind = SHERD_OP_CAS, .value = {until, sizeof(until)}
     };
 
-    sherd_bytes_put_u64(until, sherd_worker_deadline_ms(w) + MARGIN_MS);
-    lock->has_lapsed = sherd_worker_run_on(w, lock->prefix, &cas) == SHERD_CONFLICT;
+    sherd_bytes_put_u64(until, sherd_worker_deadline_ms(w) + SHERD_LOCK_MARGIN_MS);
+    sherd_worker_run_on(w, lock->prefix, &cas);
+    lock->has_lapsed = cas.outcome == SHERD_CONFLICT || cas.outcome == SHERD_LOST;
     if (lock->has_lapsed) {
         cas = (struct sherd_op){.kind = SHERD_OP_CAS, .value = cas.value};
 
@@ -72,19 +77,16 @@ bool sherd_origin_lock_is_safe(const struct sherd_origin_lock *lock)
 
 void sherd_origin_lock_release(struct sherd_worker *w, const struct sherd_origin_lock *lock)
 {
-    struct sherd_op remove = {.kind = SHERD_OP_REMOVE,
-                              .expect = lock->version,
-                              .use_expect = true,
-                              .timeout_ms = SHERD_WORKER_STEP_MS};
+    uint8_t until[sizeof(uint64_t)];
+    struct sherd_op op = {.kind = SHERD_OP_REMOVE,
+                          .expect = lock->version,
+                          .use_expect = true,
+                          .timeout_ms = SHERD_WORKER_STEP_MS};
 
-    sherd_worker_run_on(w, lock->prefix, &remove);
-}
-
-enum sherd_outcome sherd_origin_lock_look(struct sherd_worker *w, const char *prefix)
-{
-    struct sherd_op look = {.kind = SHERD_OP_LOOK};
-
-    sherd_worker_run_on(w, prefix, &look);
-    sherd_value_fini(&look.result);
-    return look.outcome;
+    if (lock->lingers) {
+        sherd_bytes_put_u64(until, sherd_now_ms(w->client) + SHERD_LOCK_MARGIN_MS);
+        op.kind = SHERD_OP_CAS;
+        op.value = (struct sherd_bytes){until, sizeof(until)};
+    }
+    sherd_worker_run_on(w, lock->prefix, &op);
 }

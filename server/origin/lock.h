@@ -12,9 +12,12 @@
 #define SHERD_LOCK_WRITE SHERD_CLAIM_ORIGIN_LOCKS "w"
 #define SHERD_LOCK_FLUSH SHERD_CLAIM_ORIGIN_LOCKS "f"
 
+constexpr uint32_t SHERD_LOCK_MARGIN_MS = 3000;
+
 struct sherd_origin_lock {
     const char *prefix; /* set by the caller: one of the above */
     bool gives_up;      /* set by the caller: it does not wait for another holder */
+    bool lingers;       /* set by the holder: the origin may still act, and should do so first */
     bool has_lapsed; /* the last holder never released it, and may have left its work half done */
     struct sherd_version version;
     uint64_t safe_until_us;
@@ -26,10 +29,7 @@ enum sherd_outcome sherd_origin_lock_take(struct sherd_worker *w, struct sherd_o
 /* Whether a step that begins now ends before the lock lapses. */
 bool sherd_origin_lock_is_safe(const struct sherd_origin_lock *lock);
 
-/* If this fails, the lock lapses. */
+/* If this fails, the lock lapses. One that `lingers` does so SHERD_LOCK_MARGIN_MS from now. */
 void sherd_origin_lock_release(struct sherd_worker *w, const struct sherd_origin_lock *lock);
-
-/* Whether the key has such a lock, lapsed or not: OK, NOT_FOUND, or why that is not known. */
-enum sherd_outcome sherd_origin_lock_look(struct sherd_worker *w, const char *prefix);
 
 #endif

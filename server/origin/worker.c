@@ -7,7 +7,6 @@
 #include "client/base/clock.h"
 #include "client/base/log.h"
 #include "client/engine/map_news.h"
-#include "coord/base/bytes.h"
 
 /* However long the caller would wait: a server that stops waits for its workers. */
 enum { OPERATION_MS_MAX = 5000 };
@@ -36,6 +35,11 @@ void sherd_worker_close(struct sherd_worker *w)
     w->backend = NULL;
 }
 
+const struct sherd_map *sherd_worker_map(const struct sherd_worker *w)
+{
+    return w->client ? sherd_engine_map(sherd_client_engine(w->client)) : nullptr;
+}
+
 static uint32_t timeout_ms_of(const struct sherd_worker *w)
 {
     uint32_t left_ms = sherd_clock_ms_until(w->deadline_us);
@@ -51,6 +55,7 @@ enum sherd_outcome sherd_worker_aim(struct sherd_worker *w, const struct sherd_o
     w->key = *key;
     w->deadline_us = deadline_us;
     w->reason[0] = '\0';
+    w->is_refused = false;
     if (!w->client || sherd_client_wait_for_map(w->client, timeout_ms_of(w), &map) < 0 || !map ||
         sherd_now_ms(w->client) == 0)
         return SHERD_NO_QUORUM;
@@ -88,7 +93,7 @@ uint64_t sherd_worker_deadline_ms(const struct sherd_worker *w)
     return sherd_now_ms(w->client) + sherd_clock_ms_until(w->deadline_us);
 }
 
-static enum sherd_outcome run(struct sherd_worker *w, struct sherd_op *op)
+enum sherd_outcome sherd_worker_run_as_is(struct sherd_worker *w, struct sherd_op *op)
 {
     if (op->timeout_ms == 0) op->timeout_ms = timeout_ms_of(w);
     if (sherd_client_run_inner(w->client, op) < 0) op->outcome = SHERD_UNCERTAIN;
@@ -100,21 +105,28 @@ enum sherd_outcome sherd_worker_run(struct sherd_worker *w, struct sherd_op *op)
 {
     op->ns = sherd_worker_ns(w);
     op->key = w->key.name;
-    return run(w, op);
+    return sherd_worker_run_as_is(w, op);
 }
 
 enum sherd_outcome sherd_worker_run_on(struct sherd_worker *w, const char *prefix,
                                        struct sherd_op *op)
 {
     uint8_t key[SHERD_RESERVED_KEY_MAX];
-    uint8_t *end = sherd_bytes_put(key, (struct sherd_bytes){prefix, strlen(prefix)});
 
-    end = sherd_bytes_put(end, w->key.name);
     op->ns = sherd_worker_ns(w) | SHERD_NS_RESERVED;
-    op->key = (struct sherd_bytes){key, (size_t)(end - key)};
-    run(w, op);
+    op->key = sherd_origin_record_key(prefix, w->key.name, key);
+    sherd_worker_run_as_is(w, op);
     op->key = (struct sherd_bytes){NULL, 0};
     return op->outcome;
+}
+
+enum sherd_outcome sherd_worker_look_for(struct sherd_worker *w, const char *prefix)
+{
+    struct sherd_op look = {.kind = SHERD_OP_LOOK, .timeout_ms = SHERD_WORKER_STEP_MS};
+
+    sherd_worker_run_on(w, prefix, &look);
+    sherd_value_fini(&look.result);
+    return look.outcome == SHERD_LOST ? SHERD_OK : look.outcome;
 }
 
 bool sherd_worker_drop_cached(struct sherd_worker *w)
@@ -151,6 +163,7 @@ struct sherd_backend *sherd_worker_backend(struct sherd_worker *w)
 enum sherd_outcome sherd_worker_fail(struct sherd_worker *w, const struct sherd_backend_result *r)
 {
     strlcpy(w->reason, r->reason, sizeof(w->reason));
+    w->is_refused = r->status == SHERD_BACKEND_REFUSED;
     note_failure(w);
     /* The next call then reads the credentials anew. */
     sherd_backend_close(w->backend);

@@ -21,6 +21,7 @@ struct sherd_worker {
     struct sherd_origin_counters *counters;
     const atomic_bool *is_stopping;
     _Atomic uint64_t *next_warning_us; /* SHERD_WORKER_WARNINGS of them, shared by all workers */
+    _Atomic uint64_t *mount_notes;     /* of mounts.c, for each place of a namespace; likewise */
 
     struct sherd_client *client; /* NULL until it gets a map */
     struct sherd_backend *backend;
@@ -31,6 +32,7 @@ struct sherd_worker {
     struct sherd_namespace ns;
     uint64_t deadline_us;
     char reason[SHERD_BACKEND_REASON_SIZE]; /* why the origin has failed, or empty */
+    bool is_refused;                        /* that failure is about this key or value */
 };
 
 /* Opens the client if need be. 0, or a negative errno. */
@@ -38,6 +40,9 @@ int sherd_worker_take_map(struct sherd_worker *w, struct sherd_bytes map);
 
 /* Closes the client and the back end. The worker may then be given a map again. */
 void sherd_worker_close(struct sherd_worker *w);
+
+/* The newest one that the worker has, or nullptr. The next operation may replace it. */
+const struct sherd_map *sherd_worker_map(const struct sherd_worker *w);
 
 /* Returns OK, NO_NAMESPACE, or NO_QUORUM if the worker has no client or does not know the time. */
 enum sherd_outcome sherd_worker_aim(struct sherd_worker *w, const struct sherd_origin_key *key,
@@ -62,6 +67,13 @@ enum sherd_outcome sherd_worker_run(struct sherd_worker *w, struct sherd_op *op)
 enum sherd_outcome sherd_worker_run_on(struct sherd_worker *w, const char *prefix,
                                        struct sherd_op *op);
 
+/* The same for an operation that names its namespace and key. */
+enum sherd_outcome sherd_worker_run_as_is(struct sherd_worker *w, struct sherd_op *op);
+
+/* Whether the key has a record with this prefix: OK, NOT_FOUND, or why that is not known. One that
+ * is lost counts. */
+enum sherd_outcome sherd_worker_look_for(struct sherd_worker *w, const char *prefix);
+
 /* Makes sure that the next read of the key misses, and that no fetch under way is stored. */
 bool sherd_worker_drop_cached(struct sherd_worker *w);
 
@@ -71,7 +83,7 @@ struct sherd_backend *sherd_worker_backend(struct sherd_worker *w);
 /* Counts, logs and explains a call of the back end that has failed. Returns its outcome. */
 enum sherd_outcome sherd_worker_fail(struct sherd_worker *w, const struct sherd_backend_result *r);
 
-/* The version of a value that the cache has no space for. It is the same for the same bytes, so a
+/* The version of a value that is not cached. It is the same for the same bytes, so a
  * caller can still name it in a condition. */
 struct sherd_version sherd_worker_uncached_version(struct sherd_bytes value);
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "coord/base/bytes.h"
+#include "server/origin/doubt.h"
 #include "server/origin/fetch.h"
 #include "server/origin/journal.h"
 #include "server/origin/lock.h"
@@ -58,7 +59,7 @@ static enum sherd_outcome take_lock(struct sherd_worker *w, struct sherd_origin_
 static enum sherd_outcome read_old(struct write *x)
 {
     bool wants_bytes = sherd_plan_of(x->op.kind).want_value && x->op.kind != SHERD_OP_TOUCH;
-    struct sherd_fetch fetch = {0};
+    struct sherd_fetch fetch = {.must_cache = x->op.kind == SHERD_OP_TOUCH};
     enum sherd_outcome outcome = SHERD_OK;
     bool was_lost = false;
 
@@ -130,17 +131,18 @@ static enum sherd_outcome write_behind(struct write *x)
     return sherd_journal_flush(w, false) == SHERD_OK ? SHERD_OK : SHERD_UNCERTAIN;
 }
 
-/* An older write may still be in the journal, and must reach the origin first. */
+/* An older write may still be in the journal, and must not reach the origin afterwards. */
 static enum sherd_outcome write_through(struct write *x)
 {
-    struct sherd_journal_entry entry = {0};
-    enum sherd_outcome outcome = sherd_journal_read(x->worker, &entry);
+    enum sherd_outcome outcome = x->worker->ns.tier == SHERD_TIER_DISK
+                                     ? sherd_worker_look_for(x->worker, SHERD_ORIGIN_JOURNAL)
+                                     : SHERD_NOT_FOUND;
 
-    sherd_value_fini(&entry.stored);
-    if (outcome == SHERD_OK) outcome = sherd_journal_flush(x->worker, false);
-    if (outcome == SHERD_UNCERTAIN) return SHERD_ORIGIN_FAILED; /* this write was not sent */
-    if (outcome != SHERD_OK && outcome != SHERD_NOT_FOUND) return outcome;
-    return sherd_origin_push(x->worker, &x->change, &x->keeps_lock);
+    if (outcome == SHERD_NOT_FOUND) return sherd_doubt_push(x->worker, &x->change, &x->lock);
+    if (outcome != SHERD_OK) return SHERD_NO_QUORUM;
+    outcome = sherd_journal_supersede(x->worker, &x->change);
+    x->lock.lingers = outcome == SHERD_UNCERTAIN;
+    return outcome;
 }
 
 static void note_stored(struct write *x, const struct sherd_op *stored)
@@ -245,16 +247,47 @@ bool sherd_origin_write(struct sherd_worker *w, struct sherd_origin_job *job)
     answer(&x, job, outcome);
     sherd_value_fini(&x.read.result);
     free(x.joined);
-    return x.is_journaled || x.keeps_lock;
+    return x.is_journaled || x.keeps_lock || x.lock.lingers;
 }
 
-enum sherd_outcome sherd_origin_settle(struct sherd_worker *w)
+void sherd_origin_discard(struct sherd_worker *w, struct sherd_origin_job *job)
+{
+    struct sherd_origin_lock lock = {.prefix = SHERD_LOCK_WRITE};
+    enum sherd_outcome outcome = take_lock(w, &lock);
+
+    if (outcome == SHERD_OK) {
+        outcome = sherd_journal_discard(w, sherd_version_of(job->request.expect));
+        if (outcome == SHERD_UNCERTAIN || (outcome == SHERD_OK && !sherd_worker_drop_cached(w)))
+            outcome = SHERD_UNCERTAIN; /* the lock lapses, and the cached value goes then */
+        else
+            sherd_origin_lock_release(w, &lock);
+    }
+    sherd_origin_job_end(job, outcome);
+}
+
+/* A failure needs no retry, because the finder comes back for as long as there is a doubt. */
+static void undo_overtaking(struct sherd_worker *w)
+{
+    struct sherd_origin_lock write = {.prefix = SHERD_LOCK_WRITE};
+    struct sherd_origin_lock flush = {.prefix = SHERD_LOCK_FLUSH};
+
+    if (!sherd_doubt_is_overtaken(w) || take_lock(w, &write) != SHERD_OK) return;
+    if (sherd_origin_lock_take(w, &flush) == SHERD_OK) {
+        sherd_doubt_repair(w, &write);
+        flush.lingers = write.lingers;
+        sherd_origin_lock_release(w, &flush);
+    }
+    sherd_origin_lock_release(w, &write);
+}
+
+enum sherd_outcome sherd_origin_settle(struct sherd_worker *w, bool checks_origin)
 {
     struct sherd_origin_lock lock = {.prefix = SHERD_LOCK_WRITE, .gives_up = true};
     enum sherd_outcome outcome = sherd_journal_flush(w, true);
 
-    if (outcome != SHERD_OK) return outcome;
-    outcome = sherd_origin_lock_look(w, SHERD_LOCK_WRITE);
+    if (outcome != SHERD_OK && outcome != SHERD_UNSUPPORTED) return outcome;
+    if (checks_origin) undo_overtaking(w);
+    outcome = sherd_worker_look_for(w, SHERD_LOCK_WRITE);
     if (outcome != SHERD_OK) return outcome == SHERD_NOT_FOUND ? SHERD_OK : outcome;
     outcome = take_lock(w, &lock);
     if (outcome != SHERD_OK) return outcome;

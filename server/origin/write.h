@@ -11,8 +11,12 @@
 /* Answers the job. Returns true if it leaves something for sherd_origin_settle() to do. */
 bool sherd_origin_write(struct sherd_worker *w, struct sherd_origin_job *job);
 
-/* Clears up after a writer that has died, and flushes the key's journal. It waits for no lock.
- * OK: nothing is left to do. TIMEOUT or CONFLICT: others are at work on the key. */
-enum sherd_outcome sherd_origin_settle(struct sherd_worker *w);
+/* Answers a DISCARD. */
+void sherd_origin_discard(struct sherd_worker *w, struct sherd_origin_job *job);
+
+/* Clears up after a writer that has died, and flushes the key's journal. With `checks_origin` it
+ * also undoes a late write (doubt.h). OK: nothing is left that it could do. TIMEOUT or CONFLICT:
+ * others are at work on the key. */
+enum sherd_outcome sherd_origin_settle(struct sherd_worker *w, bool checks_origin);
 
 #endif

@@ -803,7 +803,8 @@ int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
         served = turn(s);
         if (served < 0) break;
 
-        bool stops = *stop || atomic_load(&s->signals->is_removed);
+        bool stops = (*stop && !sherd_origin_requests_delay_stop(&s->origin)) ||
+                     atomic_load(&s->signals->is_removed);
         if (stops && drain_until_ms == 0) drain_until_ms = s->node.clock.now_ms + DRAIN_MS;
         if (stops && (served == 0 || s->node.clock.now_ms >= drain_until_ms)) return 0;
         await_messages(s, stops ? 0 : SHERD_TICK_MS);

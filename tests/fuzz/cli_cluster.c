@@ -696,6 +696,25 @@ int sherd_refresh(struct sherd_client *c, uint32_t ns, struct sherd_bytes key,
     return 0;
 }
 
+int sherd_list_unwritten(struct sherd_client *c, uint32_t,
+                         bool (*each)(void *context, const struct sherd_unwritten *write),
+                         void *context, enum sherd_outcome *outcome)
+{
+    const struct sherd_unwritten write = {.key = {"key", 3},
+                                          .state = cli_world_byte() % (SHERD_UNWRITTEN_LOST + 1)};
+
+    SHERD_ASSERT(c != NULL);
+    each(context, &write);
+    *outcome = cli_world_outcome();
+    return 0;
+}
+
+int sherd_discard_unwritten(struct sherd_client *c, uint32_t ns,
+                            const struct sherd_unwritten *write, enum sherd_outcome *outcome)
+{
+    return sherd_refresh(c, ns, write->key, outcome);
+}
+
 int sherd_count_unwritten(struct sherd_client *c, uint32_t ns, uint64_t *count,
                           enum sherd_outcome *outcome)
 {

@@ -15,7 +15,7 @@ enum {
     START_MS_MAX = 30000,
     ASK_MS = 500,
     PAUSE_MS = 20,
-    DRAIN_MS = 5000,
+    DRAIN_MS = 15000,  /* of which a server may spend ten seconds on its journals */
     WRITE_MS = 120000, /* to write everything to the disk */
 };
 

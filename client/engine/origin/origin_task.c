@@ -79,7 +79,7 @@ static void attempt(struct origin_task *t, bool is_absent)
     if (sherd_waiting_add(admission->waiting, &t->attempt) < 0) finish_bare(t, SHERD_BAD_ARGUMENT);
 }
 
-/* The cache has no space for the value, so the agent has sent it along. */
+/* The value is not cached, so the agent has sent it along. */
 static void take_uncached(struct origin_task *t, const struct sherd_origin_result *r)
 {
     struct sherd_op *out = &t->attempt;
@@ -119,7 +119,8 @@ static void on_fetched(void *context, const struct sherd_origin_result *r)
 static void fetch(struct origin_task *t)
 {
     t->fetches++;
-    t->request = (struct sherd_origin_request){.operation = SHERD_ORIGIN_FETCH};
+    t->request = (struct sherd_origin_request){
+        .operation = is_read(t->base.op) ? SHERD_ORIGIN_FETCH : SHERD_ORIGIN_HOLD};
     ask_agent(t, on_fetched);
 }
 
@@ -205,7 +206,8 @@ static void start(struct sherd_task *task)
     } else if (ns->origin[0] == '\0') { /* it was removed while the task waited */
         attempt(t, true);
     } else if (task->op->kind == SHERD_OP_REFRESH) {
-        t->request.operation = SHERD_ORIGIN_REFRESH;
+        t->request.operation = task->op->use_expect ? SHERD_ORIGIN_DISCARD : SHERD_ORIGIN_REFRESH;
+        t->request.expect = sherd_ballot_of(task->op->expect);
         ask_agent(t, on_carried_out);
     } else if (is_read(task->op)) {
         fetch(t);

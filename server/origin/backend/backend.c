@@ -69,6 +69,11 @@ void sherd_backend_close(struct sherd_backend *backend)
     free(backend);
 }
 
+const char *sherd_backend_folder(const struct sherd_backend *backend)
+{
+    return backend->target.url.scheme == SHERD_SCHEME_FILE ? backend->target.folder : nullptr;
+}
+
 /* Gives the call its name, in `buffer`. Returns NULL, or why the key has none. */
 static const char *name_call(const struct sherd_backend *backend, struct sherd_driver_call *call,
                              char buffer[SHERD_DRIVER_NAME_SIZE])

@@ -11,12 +11,12 @@
 
 #include "client/base/conf.h"
 
-enum { SHERD_BACKEND_REASON_SIZE = 256 };
+enum { SHERD_BACKEND_REASON_SIZE = 256, SHERD_BACKEND_TYPE_SIZE = 256 };
 
 enum sherd_backend_status {
     SHERD_BACKEND_OK,
     SHERD_BACKEND_ABSENT,  /* only of a get */
-    SHERD_BACKEND_REFUSED, /* the origin cannot hold this key or value; a retry will not help */
+    SHERD_BACKEND_REFUSED, /* the origin works, but does not take this key or value */
     SHERD_BACKEND_FAILED,
     SHERD_BACKEND_TIMEOUT,
     SHERD_BACKEND_STOPPED, /* the sink or the source gave up */
@@ -28,11 +28,19 @@ struct sherd_backend_result {
     char reason[SHERD_BACKEND_REASON_SIZE]; /* unless OK or ABSENT; it holds no secret */
 };
 
+/* What an origin says of a value. All zero: nothing. */
+struct sherd_backend_labels {
+    bool is_uncacheable;
+    uint64_t fresh_ms; /* how long it may be cached; 0: there is no limit */
+    char media_type[SHERD_BACKEND_TYPE_SIZE];
+};
+
 /* Receives a value in pieces, in order, and returns false to give up. An empty value has no pieces.
  * The pieces are a whole value only if the get ends OK. */
 struct sherd_backend_sink {
     bool (*write)(void *context, struct sherd_bytes piece);
     void *context;
+    struct sherd_backend_labels *labels; /* set before the first piece, if the origin has any */
 };
 
 /* Supplies a value of `size` bytes, once and in order. `read` fills the whole buffer, or returns
@@ -52,6 +60,9 @@ struct sherd_backend *sherd_backend_open(const char *url, const struct sherd_con
 
 /* NULL is allowed. */
 void sherd_backend_close(struct sherd_backend *backend);
+
+/* The real path of a file:// origin, or nullptr for any other. */
+const char *sherd_backend_folder(const struct sherd_backend *backend);
 
 /* Whether a put of `size` bytes under `key` can succeed, as far as is known without asking the
  * origin: OK or REFUSED. Write-behind asks before it acknowledges a write. */

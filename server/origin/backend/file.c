@@ -16,6 +16,7 @@
 
 #include "client/base/write_all.h"
 #include "server/origin/backend/driver.h"
+#include "server/origin/backend/permissions.h"
 
 #define TEMPORARY ".sherd-tmp-"
 
@@ -58,8 +59,11 @@ static void *open_folder(const struct sherd_driver_target *target)
 
 static bool fail(struct sherd_driver_call *call, const char *what, int error)
 {
-    return sherd_driver_end(call, SHERD_BACKEND_FAILED, "cannot %s at the origin: %s", what,
-                            strerror(error));
+    bool is_refused = error == EACCES || error == EPERM || error == EFBIG || error == EINVAL ||
+                      error == EILSEQ || error == ENAMETOOLONG;
+
+    return sherd_driver_end(call, is_refused ? SHERD_BACKEND_REFUSED : SHERD_BACKEND_FAILED,
+                            "cannot %s at the origin: %s", what, strerror(error));
 }
 
 static bool refuse(struct sherd_driver_call *call, const char *why)
@@ -76,6 +80,20 @@ static int sync_folder(int folder)
     return rc;
 }
 
+static int make_folder(int parent, const char *name)
+{
+    if (mkdirat(parent, name, 0700) != 0) return errno == EEXIST ? sync_folder(parent) : -errno;
+
+    int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+    if (fd < 0) return -errno;
+
+    int rc = sherd_origin_permissions_inherit(fd, parent);
+
+    close(fd);
+    return rc < 0 ? rc : sync_folder(parent);
+}
+
 /* Returns the folder `name` in `parent`, or a negative errno: -ELOOP for a symbolic link. */
 static int enter(int parent, const char *name, bool creates)
 {
@@ -84,7 +102,7 @@ static int enter(int parent, const char *name, bool creates)
     struct stat status;
 
     if (fd < 0 && errno == ENOENT && creates) {
-        int rc = mkdirat(parent, name, 0777) == 0 || errno == EEXIST ? sync_folder(parent) : -errno;
+        int rc = make_folder(parent, name);
 
         if (rc < 0) return rc;
         fd = openat(parent, name, flags);
@@ -202,6 +220,16 @@ static bool commit(struct sherd_driver_call *call, const struct place *place)
     return rc == 0 || fail(call, "flush the folder", -rc);
 }
 
+static bool set_permissions(struct sherd_driver_call *call, const struct place *place, int fd)
+{
+    int rc = sherd_origin_permissions_keep(fd, place->parent, place->name);
+
+    if (rc == -EPERM)
+        return refuse(call, "the server cannot keep the file's owner or group, who could then "
+                            "not read it");
+    return rc == 0 || fail(call, "set the file's permissions", -rc);
+}
+
 static bool write_file(struct folder *folder, struct sherd_driver_call *call,
                        const struct place *place)
 {
@@ -212,14 +240,13 @@ static bool write_file(struct folder *folder, struct sherd_driver_call *call,
     if (getrandom(&number, sizeof(number), 0) < 0) return fail(call, "name a file", errno);
     (void)snprintf(temporary, sizeof(temporary), TEMPORARY "%016" PRIx64, number);
 
-    mode_t mode = place->mode != 0 ? place->mode & 0777 : 0666;
     /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): find() has opened the parent. */
-    int fd = openat(place->parent, temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    int fd = openat(place->parent, temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
     if (fd < 0) return fail(call, "create a file", errno);
-    if (place->mode != 0) (void)fchmod(fd, mode); /* whatever the umask is */
 
-    bool is_done = fill(folder, call, fd) && sherd_driver_has_time(call) &&
+    bool is_done = set_permissions(call, place, fd) && fill(folder, call, fd) &&
+                   sherd_driver_has_time(call) &&
                    (renameat(place->parent, temporary, place->parent, place->name) == 0 ||
                     fail(call, "replace the file", errno));
 

@@ -56,8 +56,9 @@ static void take_reply(const struct sherd_origin_link *link, redisReply *reply, 
         /* Only the code is kept, because the rest may repeat the command, and so a password. */
         reply->str[strcspn(reply->str, " ")] = '\0';
         call->result.is_uncertain = false;
-        sherd_driver_end(call, SHERD_BACKEND_FAILED, "Redis answered with the error %s",
-                         reply->str);
+        sherd_driver_end(
+            call, strcmp(reply->str, "NOPERM") == 0 ? SHERD_BACKEND_REFUSED : SHERD_BACKEND_FAILED,
+            "Redis answered with the error %s", reply->str);
     } else if (type == REDIS_REPLY_STRING && reply->type == REDIS_REPLY_NIL) {
         call->result.status = SHERD_BACKEND_ABSENT;
     } else if (reply->type != type) {

@@ -8,6 +8,7 @@
 #include "client/base/clock.h"
 #include "client/base/utf8.h"
 #include "server/origin/backend/driver.h"
+#include "server/origin/backend/labels.h"
 
 enum {
     URL_SIZE = 3 * SHERD_ORIGIN_BYTES_MAX + 3 * SHERD_DRIVER_NAME_SIZE,
@@ -27,7 +28,7 @@ struct web {
     /* Of the request under way. */
     struct sherd_driver_call *call;
     enum method method;
-    bool was_sent;
+    bool was_sent, has_labels;
     uint64_t sent_bytes;
     size_t error_size;
     char url[URL_SIZE], failure[CURL_ERROR_SIZE];
@@ -45,14 +46,22 @@ static long status_of(const struct web *web)
     return status;
 }
 
+static void read_labels(struct web *web)
+{
+    if (!web->has_labels) sherd_origin_read_labels(web->curl, web->is_s3, web->call->sink.labels);
+    web->has_labels = true;
+}
+
 static size_t on_data(const char *data, size_t unit, size_t count, void *context)
 {
     struct web *web = context;
     size_t size = unit * count, room = sizeof(web->error) - 1 - web->error_size;
     size_t kept = size < room ? size : room;
 
-    if (web->method == GET && status_of(web) == 200)
+    if (web->method == GET && status_of(web) == 200) {
+        read_labels(web);
         return sherd_driver_deliver(web->call, data, size) ? size : 0;
+    }
     memcpy(web->error + web->error_size, data, kept);
     web->error_size += kept;
     web->error[web->error_size] = '\0';
@@ -223,13 +232,15 @@ static long request(struct web *web, struct sherd_driver_call *call, enum method
     if (!sherd_driver_has_time(call)) return 0;
     web->call = call;
     web->method = method;
-    web->was_sent = false;
+    web->was_sent = web->has_labels = false;
     web->sent_bytes = web->error_size = 0;
     web->error[0] = web->failure[0] = '\0';
     write_url(web);
     set_method(web);
     curl_easy_setopt(web->curl, CURLOPT_TIMEOUT_MS, (long)sherd_clock_ms_until(call->deadline_us));
+    /* With this option libcurl decodes any Content-Encoding that it knows, and fails on others. */
     if (set_text(web, CURLOPT_URL, web->url) &&
+        set_text(web, CURLOPT_ACCEPT_ENCODING, "identity") &&
         set_text(web, CURLOPT_CUSTOMREQUEST, method == DELETE ? "DELETE" : NULL))
         code = curl_easy_perform(web->curl);
     if (call->result.status != SHERD_BACKEND_OK) return 0; /* a callback has ended it */
@@ -269,12 +280,29 @@ static bool is_absent(const struct web *web, long status)
     return status == 404 || status == 410 || is_folder(web, status);
 }
 
+/* Whether the error is about this key or value, and not about the origin or its credentials. S3
+ * tells them apart only by the code. */
+static bool is_refusal(const struct web *web, long status, const char *code)
+{
+    static const char *const codes[] = {"AccessDenied<", "EntityTooLarge<", "KeyTooLong",
+                                        "InvalidArgument<", "InvalidRequest<"};
+
+    if (web->method != PUT && web->method != DELETE) return false;
+    if (status == 413 || status == 414) return true;
+    for (size_t i = 0; i < sizeof(codes) / sizeof(*codes); i++)
+        if (strncmp(code, codes[i], strlen(codes[i])) == 0) return true;
+    return !web->is_s3 && status / 100 == 4 && status != 401 && status != 407 && status != 408 &&
+           status != 423 && status != 425 && status != 429;
+}
+
 static void end_with_status(const struct web *web, long status)
 {
     const char *code = web->is_s3 ? strstr(web->error, "<Code>") : NULL;
-    bool is_refused = web->method == PUT && (status == 413 || status == 414);
 
     code = code ? code + strlen("<Code>") : "";
+
+    bool is_refused = is_refusal(web, status, code);
+
     if (status / 100 == 3) code = "(redirects are not followed)";
     if (status / 100 == 3 || status / 100 == 4) web->call->result.is_uncertain = false;
     sherd_driver_end(web->call, is_refused ? SHERD_BACKEND_REFUSED : SHERD_BACKEND_FAILED,
@@ -288,6 +316,7 @@ static void get(void *state, struct sherd_driver_call *call)
 {
     long status = request(state, call, GET);
 
+    if (status == 200) read_labels(state);
     if (status == 0 || status == 200) return;
     if (is_absent(state, status))
         call->result.status = SHERD_BACKEND_ABSENT;

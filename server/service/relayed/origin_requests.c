@@ -134,6 +134,16 @@ bool sherd_origin_requests_step(struct sherd_origin_requests *q)
     return true;
 }
 
+bool sherd_origin_requests_delay_stop(struct sherd_origin_requests *q)
+{
+    const struct sherd_namespaces *all = &q->partitions->namespaces;
+    bool has_journal = false;
+
+    for (const struct sherd_namespace *ns = all->list; ns < all->list + all->count; ns++)
+        has_journal |= sherd_namespace_has_journal(ns);
+    return q->agent && has_journal && sherd_agent_flush_before_stop(q->agent, q->clock->now_us);
+}
+
 void sherd_origin_requests_end(struct sherd_origin_requests *q)
 {
     struct sherd_origin_jobs ended = TAILQ_HEAD_INITIALIZER(ended);

@@ -30,6 +30,10 @@ struct sherd_origin_requests {
     bool has_ended;
 };
 
+/* For a server that is about to stop. Returns true while it should go on serving, so that the
+ * journals are flushed. */
+bool sherd_origin_requests_delay_stop(struct sherd_origin_requests *q);
+
 /* Sends the last answers, so it comes before the router is closed. A request that a slow origin or
  * a missing quorum holds up gets none, as after a crash. It may be called again. */
 void sherd_origin_requests_end(struct sherd_origin_requests *q);

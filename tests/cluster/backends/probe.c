@@ -59,6 +59,7 @@ static struct sherd_backend_result call(struct sherd_backend *backend, char *lin
     uint64_t deadline_us = sherd_clock_now_us() + 1000 * strtoull(strsep(&line, " "), NULL, 10);
     struct stream s = {.manner = strsep(&line, " "), .deadline_us = deadline_us};
     struct sherd_backend_result result;
+    struct sherd_backend_labels labels;
     struct stat status;
 
     if (strcmp(verb, "delete") == 0) return sherd_backend_delete(backend, key, deadline_us);
@@ -66,8 +67,8 @@ static struct sherd_backend_result call(struct sherd_backend *backend, char *lin
     if (!s.file || fstat(fileno(s.file), &status) != 0) abort();
     s.left = (uint64_t)status.st_size;
     if (strcmp(verb, "get") == 0)
-        result = sherd_backend_get(backend, key, (struct sherd_backend_sink){write_piece, &s},
-                                   deadline_us);
+        result = sherd_backend_get(
+            backend, key, (struct sherd_backend_sink){write_piece, &s, &labels}, deadline_us);
     else if (strcmp(verb, "put") == 0)
         result = sherd_backend_put(
             backend, key, (struct sherd_backend_source){s.left, read_piece, &s}, deadline_us);

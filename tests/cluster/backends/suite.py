@@ -1,8 +1,10 @@
 """suite.py KIND - what every back end must do, and then what is special to this kind."""
 import collections
+import contextlib
 import json
 import os
 import socket
+import struct
 import subprocess
 import sys
 import threading
@@ -216,6 +218,39 @@ class Folder(Case):
         origin.path(origin.prefix + b"mode").chmod(0o660)
         self.expect("OK", "put", b"mode", b"new")
         self.assertEqual(origin.path(origin.prefix + b"mode").stat().st_mode & 0o777, 0o660)
+
+    def test_what_is_new_is_as_its_folder_whatever_the_umask(self):
+        self.addCleanup(os.umask, os.umask(0o077))
+        self.backend = self.open()
+        for folder_mode, file_mode in ((0o755, 0o644), (0o2770, 0o660), (0o1777, 0o664)):
+            folder = origin.path(origin.prefix + b"%o" % folder_mode)
+            folder.mkdir()
+            folder.chmod(folder_mode)
+            self.expect("OK", "put", b"%o/new/file" % folder_mode, b"new")
+            self.assertEqual((folder / "new").stat().st_mode & 0o7777, folder_mode)
+            self.assertEqual((folder / "new/file").stat().st_mode & 0o7777, file_mode)
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can give files away")
+    def test_owners_and_access_lists_are_kept(self):
+        entries = ((1, 6, -1), (2, 4, 77), (4, 4, -1), (0x10, 4, -1), (0x20, 0, -1))
+        acl = struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *entry) for entry in entries)
+        origin.store(origin.prefix + b"owned/old", b"old")
+        folder = origin.path(origin.prefix + b"owned")
+        os.chown(folder, 31, 32)
+        os.chown(folder / "old", 33, 34)
+        with contextlib.suppress(OSError):  # not every file system has them
+            os.setxattr(folder / "old", "system.posix_acl_access", acl)
+            os.setxattr(folder / "old", "user.note", b"kept")
+
+        def describe(path):
+            return (path.stat().st_uid, path.stat().st_gid, path.stat().st_mode,
+                    {name: os.getxattr(path, name) for name in os.listxattr(path)})
+
+        before = describe(folder / "old")
+        for key in (b"owned/old", b"owned/new"):
+            self.expect("OK", "put", key, b"new")
+        self.assertEqual(describe(folder / "old"), before)
+        self.assertEqual(describe(folder / "new")[:2], (31, 32))
 
     def test_only_allowed_folders_open(self):
         (WORK / "served-not").mkdir()

@@ -417,6 +417,53 @@ static void a_cache_begins_anew_whatever_default_does(void **state)
     assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_LIVE);
 }
 
+static void set_origin(const char *url, enum sherd_write_mode mode)
+{
+    struct sherd_namespace_change change = {
+        .action = SHERD_NAMESPACE_SET,
+        .ns = {.name = "c", .write_mode = mode},
+        .rules = SHERD_RULE_ORIGIN | SHERD_RULE_WRITE_MODE
+    };
+
+    snprintf(change.ns.origin, sizeof(change.ns.origin), "%s", url);
+    assert_int_equal(sherd_membership_change(&w.m, &change, w.now_ms), SHERD_REASON_NONE);
+    expect_map();
+}
+
+static void a_cache_is_guarded_while_it_may_have_a_journal(void **)
+{
+    static const struct {
+        const char *url;
+        enum sherd_write_mode mode;
+        uint8_t min_shards;
+    } steps[] = {
+        {"http://a", SHERD_WRITE_THROUGH, 4},
+        {"http://a", SHERD_WRITE_BEHIND,  5},
+        {"http://a", SHERD_WRITE_THROUGH, 5},
+        {"http://b", SHERD_WRITE_THROUGH, 4},
+        {"http://b", SHERD_WRITE_BEHIND,  5},
+    };
+    const struct sherd_namespace_change cache = {
+        .action = SHERD_NAMESPACE_CREATE, .ns = {.name = "c", .k = 4, .m = 2, .kind = SHERD_CACHE}
+    };
+
+    assert_int_equal(sherd_membership_change(&w.m, &cache, w.now_ms), SHERD_REASON_NONE);
+    expect_map();
+    for (size_t i = 0; i < LEN(steps); i++) {
+        set_origin(steps[i].url, steps[i].mode);
+        assert_int_equal(sherd_namespace_min_shards(find("c")), steps[i].min_shards);
+    }
+
+    /* A lost partition waits for the operator. */
+    w.now_ms += 5000;
+    w.map->partitions[PARTITIONS].lost = 1;
+    beat();
+    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), 0);
+    sherd_membership_accept_loss(&w.m);
+    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_PUBLISH);
+    assert_false(w.next->partitions[PARTITIONS].lost);
+}
+
 static void one_in_etcd_has_no_holders_and_few_rules(void **state)
 {
     static const struct sherd_namespace unfit[] = {
@@ -476,6 +523,7 @@ int main(void)
         CASE(nor_for_a_keeper_that_was_started_anew),
         CASE(no_partition_is_drawn_behind_such_a_drop),
         CASE(a_cache_begins_anew_whatever_default_does),
+        CASE(a_cache_is_guarded_while_it_may_have_a_journal),
     };
 #undef CASE
 
