@@ -103,6 +103,16 @@
       "Calls of an origin that have failed.") \
     X(ORIGIN_UNWRITTEN, gauge, "sherd_origin_unwritten_keys", "", \
       "Keys that this node has queued for writing to their origin.") \
+    X(ORIGIN_FAILING, gauge, "sherd_origin_failing_keys", "", \
+      "Those of the queued keys whose last attempt has failed.") \
+    X(ORIGIN_REFUSED, gauge, "sherd_origin_refused_keys", "", \
+      "Keys of this agent whose acknowledged write the origin refuses.") \
+    X(ORIGIN_LOST, gauge, "sherd_origin_lost_keys", "", \
+      "Keys of this agent whose acknowledged write was lost before the origin had it.") \
+    X(ETCD_MEMBERS_DOWN, gauge, "sherd_etcd_members_down", "", \
+      "Members of etcd that are down. Only on the keeper's server, or while there is none.") \
+    X(RAFT_FAILING, gauge, "sherd_raft_failing", "", \
+      "1 if Raft namespaces cannot be written. On the same servers.") \
     X(NODE_BUSY, gauge, "sherd_node_busy_ratio", "", \
       "How busy this node was in the last second, from 0 to 1.") \
     X(NODE_FULL, gauge, "sherd_node_full_ratio", "", \

@@ -302,6 +302,20 @@ static void judge_lost_values(struct report_health *h)
                                report_show_count(text, losses->namespaces[i].values, "LOST value"));
 }
 
+static void judge_origin_writes(struct report_health *h)
+{
+    char text[REPORT_COUNT_TEXT];
+
+    if (h->origin_writes.lost > 0)
+        report_problems_add(&h->problems, REPORT_PROBLEM_LOST_WRITES,
+                            "%s lost on the way to an origin, because too few shards are left",
+                            report_show_count(text, h->origin_writes.lost, "acknowledged write"));
+    if (h->origin_writes.refused > 0)
+        report_problems_add(
+            &h->problems, REPORT_PROBLEM_REFUSED_WRITES, "an origin refuses %s",
+            report_show_count(text, h->origin_writes.refused, "acknowledged write"));
+}
+
 static void judge_cluster(struct report_health *h)
 {
     const struct sherd_cluster_info *info = &h->info;
@@ -309,6 +323,7 @@ static void judge_cluster(struct report_health *h)
 
     report_keeper_view_judge_absence(h);
     judge_keeper(h);
+    report_keeper_view_judge_etcd(h);
     judge_audits(h);
     if (!h->has_info) {
         report_problems_add(&h->problems, REPORT_PROBLEM_NO_MAP, "no node knows a cluster map");
@@ -320,6 +335,7 @@ static void judge_cluster(struct report_health *h)
                             h->source.conf->node_count, info->node_count);
     judge_losses(h);
     judge_lost_values(h);
+    judge_origin_writes(h);
     judge_degraded(h);
     judge_quorums(h);
     if (info->learning > 0)

@@ -246,6 +246,9 @@ int report_health_ask(struct report_source source, struct report_health *out)
     for (size_t i = 0; i < h.count; i++) {
         h.bytes += h.nodes[i].bytes + h.nodes[i].memory.bytes;
         h.damaged += h.nodes[i].damaged;
+        h.origin_writes.failing += report_stats_number(h.nodes[i].stats, "origin", "failing");
+        h.origin_writes.refused += report_stats_number(h.nodes[i].stats, "origin", "refused");
+        h.origin_writes.lost += report_stats_number(h.nodes[i].stats, "origin", "lost");
     }
     if (h.has_info) describe_cluster(&h); /* the answers may have brought a newer map */
     count_degraded(&h);

@@ -64,6 +64,9 @@ struct report_health {
     /* The same, if nodes that answer but may lack their shards or their map do not count. */
     struct sherd_outage possible_outage;
     struct report_losses losses;
+    struct {
+        uint64_t failing, refused, lost;
+    } origin_writes; /* that were acknowledged, and have not reached their origin */
     uint64_t undecided;     /* writes, on all nodes; no problem unless they are overdue */
     uint64_t new_repairs;   /* on all nodes; they are no problem either */
     uint64_t asked_wall_ms; /* this machine's clock when the nodes were asked */

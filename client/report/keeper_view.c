@@ -131,3 +131,54 @@ void report_keeper_view_print_warnings(FILE *out, const struct report_health *h)
         if (name_hindered(h, i, who))
             fprintf(out, "warning: %s cannot become the keeper: %s\n", who, obstacle_of(h, i));
 }
+
+json_t *report_keeper_view_etcd(const struct report_health *h)
+{
+    const json_t *keeper_node = json_object_get(h->keeper, "node");
+    json_t *found = nullptr;
+
+    for (size_t i = 0; i < h->count; i++) {
+        json_t *view = json_object_get(h->nodes[i].stats, "etcd");
+
+        if (!json_is_object(view)) continue;
+        if (!found || json_equal(keeper_node, json_object_get(h->nodes[i].stats, "node")))
+            found = view;
+    }
+    return found;
+}
+
+/* A member that has never answered is known only by its address. */
+static const char *name_of(const json_t *member)
+{
+    return text_of(member, text_of(member, "name")[0] != '\0' ? "name" : "url");
+}
+
+void report_keeper_view_judge_etcd(struct report_health *h)
+{
+    const json_t *view = report_keeper_view_etcd(h), *members = json_object_get(view, "members");
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (text_of(member, "problem")[0] != '\0')
+            report_problems_add(&h->problems, REPORT_PROBLEM_ETCD_MEMBER,
+                                "etcd's member %s is down (%s)", name_of(member),
+                                text_of(member, "problem"));
+    }
+    if (text_of(view, "raft_problem")[0] != '\0')
+        report_problems_add(&h->problems, REPORT_PROBLEM_RAFT,
+                            "Raft namespaces cannot be written: %s", text_of(view, "raft_problem"));
+}
+
+void report_keeper_view_print_etcd(FILE *out, const struct report_health *h)
+{
+    const json_t *members = json_object_get(report_keeper_view_etcd(h), "members");
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        fprintf(out, "%s%s (%s)", i == 0 ? "etcd members: " : ", ", name_of(member),
+                text_of(member, "state"));
+    }
+    if (json_array_size(members) > 0) fputc('\n', out);
+}

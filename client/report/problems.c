@@ -39,6 +39,10 @@ static const struct {
         "values are lost", LOSS,
         "List the keys with 'sherd scan --lost' (add -n NAME for another namespace), and write "
         "them again from a backup. Then delete the rest with 'sherd recover --accept-loss'."},
+    [REPORT_PROBLEM_LOST_WRITES] = {
+        "writes were lost before their origin had them", LOSS,
+        "List the keys with 'sherd origin ls', and write them again. Then give up the rest with "
+        "'sherd -n NAME origin discard'."},
     [REPORT_PROBLEM_LOST_ON_NODE] = {
         "partitions are lost", LOSS, NULL},
     [REPORT_PROBLEM_NO_MAP] = {
@@ -124,6 +128,17 @@ static const struct {
     [REPORT_PROBLEM_GETS_NO_MAP] = {
         "a node does not hear the keeper", HELP,
         "Check whether the network between the keeper and that node drops large packets (MTU)."},
+    [REPORT_PROBLEM_RAFT] = {
+        "Raft namespaces fail", HELP,
+        "Fix what is reported below about etcd; see 'Failures' in docs/raft.md."},
+    [REPORT_PROBLEM_ETCD_MEMBER] = {
+        "a member of etcd is down", HELP,
+        "Start each member of etcd that is down (in a local cluster: 'sherd cluster start'), and "
+        "stop no other. If it is running, check its log and the network."},
+    [REPORT_PROBLEM_REFUSED_WRITES] = {
+        "an origin refuses acknowledged writes", HELP,
+        "'sherd origin ls' lists the keys and the reasons. Fix the origin, write other values, or "
+        "give the writes up with 'sherd -n NAME origin discard'."},
     [REPORT_PROBLEM_OPENING] = {
         "a node is starting", FEWER_SHARDS, NULL},
     [REPORT_PROBLEM_DEGRADED] = {

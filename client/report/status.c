@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "client/report/keeper_view.h"
 #include "client/report/verdict.h"
 
 /* An idle node still reports the figures of its last task. */
@@ -86,15 +87,23 @@ static json_t *json_of_at_quota(const struct report_space *spaces, size_t count)
     return names;
 }
 
+static json_t *json_of_origin_writes(const struct report_health *h)
+{
+    return json_pack("{s:I, s:I, s:I}", "failing", (json_int_t)h->origin_writes.failing, "refused",
+                     (json_int_t)h->origin_writes.refused, "lost",
+                     (json_int_t)h->origin_writes.lost);
+}
+
 json_t *report_status_json(const struct report_health *h, const struct report_space *spaces,
                            size_t count, const struct sherd_user *viewer)
 {
     return json_pack(
-        "{s:b, s:o, s:o, s:I, s:b, s:I, s:I, s:o, s:o, s:o, s:o, s:o}", "healthy",
+        "{s:b, s:o, s:o, s:I, s:b, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:O?, s:o}", "healthy",
         (int)report_health_is_good(h), "problems", report_problems_texts(&h->problems, viewer),
         "cluster", json_of_cluster(h), "bytes_held", (json_int_t)h->bytes, "lost_values_exact",
         (int)h->losses.is_exact, "lost_values", (json_int_t)h->losses.values, "damaged_shards",
         (json_int_t)h->damaged, "keeper", json_of_keeper(h->keeper), "nodes", json_of_nodes(h),
         "verdict", json_of_verdict(h), "next_steps", report_problems_next_steps(&h->problems),
-        "at_quota", json_of_at_quota(spaces, count));
+        "at_quota", json_of_at_quota(spaces, count), "etcd", report_keeper_view_etcd(h),
+        "origin_writes", json_of_origin_writes(h));
 }

@@ -125,6 +125,18 @@ static void print_quotas(FILE *out, const struct report_space *spaces, size_t co
                 report_show_size(quota, space->ns.quota_bytes));
 }
 
+/* Only a warning, because the journal keeps these writes. */
+static void print_failing_origins(FILE *out, const struct report_health *h)
+{
+    char text[REPORT_COUNT_TEXT];
+
+    if (h->origin_writes.failing > 0)
+        fprintf(out,
+                "warning: %s could not be written to an origin yet; 'sherd origin ls' lists the "
+                "keys, and the servers' logs say why\n",
+                report_show_count(text, h->origin_writes.failing, "key"));
+}
+
 void report_warnings_print(FILE *out, const struct report_health *h,
                            const struct report_space *spaces, size_t count)
 {
@@ -134,5 +146,6 @@ void report_warnings_print(FILE *out, const struct report_health *h,
     print_mixed_stores(out, h);
     print_deleted_stores(out, h);
     print_cuts(out, h);
+    print_failing_origins(out, h);
     print_quotas(out, spaces, count);
 }

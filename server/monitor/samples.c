@@ -180,6 +180,19 @@ static void add_context(struct sherd_metrics *m, const json_t *sample)
                                (double)number(at(sample, gauges[i].name)) / gauges[i].unit);
 }
 
+static void add_etcd(struct sherd_metrics *m, const json_t *etcd)
+{
+    const json_t *members = at(etcd, "members");
+    uint64_t down = 0;
+
+    if (!members) return;
+    for (size_t i = 0; i < json_array_size(members); i++)
+        down += json_is_string(at(json_array_get(members, i), "problem"));
+    sherd_metrics_add(m, SHERD_METRIC_ETCD_MEMBERS_DOWN, nullptr, down);
+    sherd_metrics_add(m, SHERD_METRIC_RAFT_FAILING, nullptr,
+                      json_is_string(at(etcd, "raft_problem")));
+}
+
 void sherd_samples_of_node(struct sherd_metrics *m, const json_t *stats)
 {
     static const struct {
@@ -202,6 +215,9 @@ void sherd_samples_of_node(struct sherd_metrics *m, const json_t *stats)
         {SHERD_METRIC_ORIGIN_WRITES,    "origin.writes"         },
         {SHERD_METRIC_ORIGIN_FAILURES,  "origin.failures"       },
         {SHERD_METRIC_ORIGIN_UNWRITTEN, "origin.unwritten"      },
+        {SHERD_METRIC_ORIGIN_FAILING,   "origin.failing"        },
+        {SHERD_METRIC_ORIGIN_REFUSED,   "origin.refused"        },
+        {SHERD_METRIC_ORIGIN_LOST,      "origin.lost"           },
         {SHERD_METRIC_MAP_VERSION,      "map_version"           },
         {SHERD_METRIC_REPAIRED_KEYS,    "recovery.repaired"     },
         {SHERD_METRIC_REBUILT_KEYS,     "recovery.rebuilt_keys" },
@@ -224,6 +240,7 @@ void sherd_samples_of_node(struct sherd_metrics *m, const json_t *stats)
                       json_array_size(at(stats, "unreached")));
     add_store(m, stats);
     add_repair(m, stats);
+    add_etcd(m, at(stats, "etcd"));
     add_context(m, at(stats, "context"));
 }
 

@@ -142,6 +142,7 @@ static void print_text(const struct report_health *h, const struct cli_session *
     printf("code %u+%u, keeper %s; %s held by all nodes\n", info->k, info->m,
            h->keeper != NULL ? "answers" : "does not answer", cli_show_size(size, h->bytes));
     report_keeper_view_print(stdout, h);
+    report_keeper_view_print_etcd(stdout, h);
     puts(cli_session_credential(s) != NULL ? "secure: connections are encrypted, and need a key"
                                            : "not secure: connections need no key");
     if (h->is_degraded_known)
@@ -238,7 +239,9 @@ const struct cli_command cli_status = {
             "is an estimate (\"about\"; .lost_values_exact is false).\n"
             "\n"
             "It names the keeper's node, and warns if no other server could take over (--json:\n"
-            ".keeper.node, .keeper.backend, .keeper.can_fail_over).\n"
+            ".keeper.node, .keeper.backend, .keeper.can_fail_over). It lists the members of etcd\n"
+            "(.etcd), and is not healthy while one is down or Raft namespaces fail. Neither is it\n"
+            "while writes are lost on their way to an origin, or refused by it (.origin_writes).\n"
             "\n"
             "Warnings and reports of repaired damage do not change the exit code.\n"
             "docs/operations.md explains them, the figures and the states of a node.\n"

@@ -36,6 +36,23 @@ groups:
             The server at {{ $labels.instance }} cannot use the keeper's {{ $labels.backend }}.
           next_step: Run 'sherd status', which shows the server's error.
 
+      - alert: SherdEtcdMemberDown
+        expr: max by (job) (sherd_etcd_members_down) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $value }} members of etcd are down.
+          next_step: Run 'sherd status', which names them. Stop no other member meanwhile.
+
+      - alert: SherdRaftFailing
+        expr: max by (job) (sherd_raft_failing) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Raft namespaces cannot be written.
+          next_step: Run 'sherd status', which says why.
+
       - alert: SherdKeeperFlapping
         expr: max by (job) (increase(sherd_keeper_changes_total[15m])) > 5
         for: 15m
@@ -153,6 +170,32 @@ groups:
           summary: The rebuild of {{ $labels.instance }} makes no progress.
           next_step: >-
             Run 'sherd status', and check that the node has free space and reaches the others.
+
+      - alert: SherdOriginWritesLost
+        expr: sum by (job) (sherd_origin_lost_keys) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ $value }} acknowledged writes were lost before their origin had them.
+          next_step: List them with 'sherd origin ls', and write them again.
+
+      - alert: SherdOriginWritesRefused
+        expr: sum by (job) (sherd_origin_refused_keys) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: An origin refuses {{ $value }} acknowledged writes.
+          next_step: Run 'sherd origin ls', which has the keys and the origin's reasons.
+
+      - alert: SherdOriginFailing
+        expr: sum by (job) (sherd_origin_failing_keys) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $value }} keys wait for an origin that fails.
+          next_step: Read the servers' logs, and fix the origin before the journal fills up.
 
       - alert: SherdGatewayDown
         expr: up{job="sherd-gateway"} == 0 or sherd_ready{job="sherd-gateway"} == 0

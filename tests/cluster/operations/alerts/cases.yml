@@ -241,6 +241,37 @@ tests:
         exp_samples:
           - {labels: '{alertname="SherdStoreFault"}', value: 1}
 
+  - name: writes that do not reach their origin
+    interval: 1m
+    input_series:
+      - series: sherd_origin_lost_keys{job="sherd", instance="a"}
+        values: 1x30
+      - series: sherd_origin_refused_keys{job="sherd", instance="a"}
+        values: 2x30
+      - series: sherd_origin_failing_keys{job="sherd", instance="b"}
+        values: 3x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="SherdOriginWritesLost"}', value: 1}
+          - {labels: '{alertname="SherdOriginWritesRefused"}', value: 1}
+          - {labels: '{alertname="SherdOriginFailing"}', value: 1}
+
+  - name: an etcd without a majority
+    interval: 1m
+    input_series:
+      - series: sherd_etcd_members_down{job="sherd", instance="a"}
+        values: 2x30
+      - series: sherd_raft_failing{job="sherd", instance="a"}
+        values: 1x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="SherdEtcdMemberDown"}', value: 1}
+          - {labels: '{alertname="SherdRaftFailing"}', value: 1}
+
   - name: a clock that is behind
     interval: 1m
     input_series:
