@@ -12,7 +12,7 @@
  * UploadPart. A group holds the blobs of one object or upload, and is never shared.
  *
  * The gateway and the library share this folder, which has only headers so that the library gets no
- * symbols without its prefix. The servers know the letters B and c (coord/map/claim.h). */
+ * symbols without its prefix. The servers know the letters B, R and c (coord/map/claim.h). */
 #ifndef SHERD_CLIENT_S3_KEYS_H
 #define SHERD_CLIENT_S3_KEYS_H
 

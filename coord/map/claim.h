@@ -11,7 +11,7 @@
 
 #define SHERD_CLAIM_ORIGIN_LOCKS "\001origin/l" /* among the records of coord/wire/origin.h */
 
-enum { SHERD_CLAIM_FIRST_BYTE = 'c', SHERD_BUCKET_FIRST_BYTE = 'B', SHERD_CLAIM_BYTES_MAX = 2048 };
+enum { SHERD_CLAIM_FIRST_BYTE = 'c', SHERD_CLAIM_BYTES_MAX = 2048 };
 
 /* `key` is as nodes know it, or within its namespace. */
 static inline bool sherd_is_claim(struct sherd_bytes key, uint64_t value_size)
@@ -26,13 +26,15 @@ static inline bool sherd_is_claim(struct sherd_bytes key, uint64_t value_size)
     return name.size > 0 && *(const uint8_t *)name.data == SHERD_CLAIM_FIRST_BYTE;
 }
 
-/* The record of an S3 bucket, which a gateway marks before it deletes it. */
-static inline bool sherd_is_bucket_record(struct sherd_bytes key, uint64_t value_size)
+/* The record of an S3 bucket, or the marker of a restore. Each is rewritten before the bucket, or
+ * what a failed restore has left, is deleted. */
+static inline bool sherd_is_rewritten_to_delete(struct sherd_bytes key, uint64_t value_size)
 {
     struct sherd_bytes name = sherd_key_of_caller(key);
+    const char *first = name.data;
 
     return sherd_key_is_reserved(key) && value_size <= SHERD_CLAIM_BYTES_MAX && name.size > 0 &&
-           *(const uint8_t *)name.data == SHERD_BUCKET_FIRST_BYTE;
+           (*first == 'B' || *first == 'R');
 }
 
 #endif

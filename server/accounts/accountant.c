@@ -327,6 +327,8 @@ static enum sherd_outcome adopt_ledger(struct sherd_accountant *a, struct sherd_
     enum sherd_outcome outcome = sherd_journal_load_restored(&a->journal);
     const struct sherd_books *books = a->journal.books;
 
+    /* A damaged ledger is then dealt with like any other. */
+    if (outcome == SHERD_LOST) sherd_journal_end_restore(&a->journal);
     if (outcome == SHERD_OK && books->blocks != 0 &&
         !sherd_books_has_command(books, job->request.id)) {
         sherd_meters_read(a->meters, books, COMMAND_PATIENCE_MS);
@@ -337,8 +339,6 @@ static enum sherd_outcome adopt_ledger(struct sherd_accountant *a, struct sherd_
             return job->outcome;
         outcome = commit(a, SHERD_CHARGES_ALL);
     }
-    /* A damaged ledger is then dealt with like any other. */
-    if (outcome == SHERD_LOST) sherd_journal_end_restore(&a->journal);
     return outcome == SHERD_OK ? sherd_journal_end_restore(&a->journal) : outcome;
 }
 

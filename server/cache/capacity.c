@@ -289,7 +289,7 @@ static bool is_claim_or_mark(const struct sherd_request *r, const struct sherd_r
     const struct sherd_entry *old = sherd_record_newest_committed(record);
 
     return sherd_is_claim(r->key, r->meta.size) ||
-           (sherd_is_bucket_record(r->key, r->meta.size) && old &&
+           (sherd_is_rewritten_to_delete(r->key, r->meta.size) && old &&
             !(old->meta.flags & SHERD_META_TOMBSTONE));
 }
 

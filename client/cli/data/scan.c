@@ -117,9 +117,16 @@ static int finish(const struct scan *scan, struct sherd_bytes prefix, enum sherd
     return code;
 }
 
-static bool count_lost(void *context, const struct sherd_scanned *found)
+struct records {
+    uint64_t all, lost;
+};
+
+static bool count_record(void *context, const struct sherd_scanned *found)
 {
-    *(uint64_t *)context += found->is_lost;
+    struct records *records = context;
+
+    records->all++;
+    records->lost += found->is_lost;
     return true;
 }
 
@@ -148,20 +155,20 @@ static int list_lost_objects(struct scan *scan, struct sherd_client *client,
     const char *ns = scan->cli->options.ns ? scan->cli->options.ns : "default";
     char count[CLI_COUNT_TEXT], text[CLI_LINE_SIZE], line[CLI_LINE_SIZE];
     enum sherd_outcome ended = SHERD_OK;
-    uint64_t lost = 0;
-    int rc = sherd_scan_keys(client, &reserved, count_lost, &lost, &ended);
+    struct records records = {0};
+    int rc = sherd_scan_keys(client, &reserved, count_record, &records, &ended);
 
     if (rc == 0 && ended == SHERD_DENIED)
         cli_complain(scan->cli, "S3 objects are not listed: that needs an administrator", line);
     if (rc < 0 || ended == SHERD_DENIED || ended == SHERD_UNSUPPORTED) return rc;
     if (scan->cli->options.json) scan->objects = json_array();
-    if (ended == SHERD_OK || ended == SHERD_LOST)
+    if (records.all > 0 && (ended == SHERD_OK || ended == SHERD_LOST))
         rc = sherd_object_scan_lost(client, ns, each_object, scan, &ended);
     if (ended != SHERD_OK) *outcome = ended;
-    if (rc < 0 || ended != SHERD_OK || lost <= scan->in_objects) return rc;
+    if (rc < 0 || ended != SHERD_OK || records.lost <= scan->in_objects) return rc;
     snprintf(text, sizeof(text),
              "not listed: %s of S3 that no listed object names, such as parts of unfinished uploads",
-             cli_show_count(count, lost - scan->in_objects, "LOST value"));
+             cli_show_count(count, records.lost - scan->in_objects, "LOST value"));
     cli_complain(scan->cli, text, line);
     return 0;
 }

@@ -85,3 +85,14 @@ class Full(S3Test):
 
     def test_b_disk(self):
         self.check(self.fill, "disk", "quota")
+
+    def test_c_a_restore_deletes_its_leftovers(self):
+        sherd("ns", "create", "restored")
+        empty = run("backup", "-", "-n", "restored").stdout
+        sherd("-n", "restored", "set", "large", "--file", "-", data=bytes(5 * MIB))
+        archive = run("backup", "-", "-n", "restored").stdout
+        sherd("-n", "restored", "del", "large")
+        sherd("restore", "-", data=archive[:-1], code=6)
+        self.fill()
+        sherd("restore", "-", data=empty)
+        sherd("-n", "restored", "get", "large", code=1)

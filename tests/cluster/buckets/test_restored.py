@@ -220,8 +220,14 @@ class Restored(S3Test):
         before = self.buckets()
         said = sherd("restore", "-", data=alone)
         stand_in, = self.buckets() - before
-        self.assertIn(f"whose objects are in {stand_in}", said)
+        self.assertIn(f"whose name is not known are in {stand_in}", said)
         self.assert_has(stand_in, objects)
+        sherd("ns", "drop", self.ns)
+        sherd("restore", "-", "-n", self.ns, data=both)
+        self.assertEqual(self.buckets() - before, {self.bucket})
+
+        self.delete_all()
+        sherd("restore", "-", data=alone)
         sherd("restore", "-", data=names)
         self.assertEqual(self.buckets() - before, {self.bucket})
         self.assert_has(self.bucket, objects)

@@ -180,23 +180,21 @@ static bool is_stand_in(const struct s3_bucket *bucket)
     return strcmp(name, bucket->name) == 0;
 }
 
-/* An archive of format 1 has the names of buckets only with `default`, so its namespaces may have
- * been restored under stand-ins before. */
-static int publish_name(const struct publication *p, const struct s3_bucket *bucket,
-                        const struct sherd_catalog *present)
+/* An earlier restore may have given these objects a stand-in, and one name must be enough. */
+static int publish_for_stand_in(const struct publication *p, const struct s3_bucket *bucket,
+                                const struct sherd_catalog *present)
 {
-    const struct s3_bucket *other = sherd_catalog_find_id(present, bucket->ns_name, bucket->id);
+    char name[S3_BUCKET_NAME_SIZE];
     struct s3_key key;
-
-    if (p->only_checks || sherd_catalog_find(present, bucket->name)) return 0;
-
     int rc = publish(p, bucket);
 
-    if (rc < 0 || !other || !is_stand_in(other)) return rc;
+    sherd_stand_in_name(bucket->id, name);
 
+    const struct s3_bucket *stand_in = sherd_catalog_find(present, name);
     struct sherd_op op = {
-        .kind = SHERD_OP_DELETE, .ns = SHERD_CATALOG_NS, .key = s3_key_bucket(&key, other->name)};
+        .kind = SHERD_OP_DELETE, .ns = SHERD_CATALOG_NS, .key = s3_key_bucket(&key, name)};
 
+    if (rc < 0 || p->only_checks || !stand_in || stand_in->id != bucket->id) return rc;
     rc = sherd_run_patiently(p->site->client, &op);
     return sherd_ledger_check(p->site->ledger, rc, op.outcome, S3_BUCKETS_NAMESPACE);
 }
@@ -206,17 +204,19 @@ static int publish_restored(const struct publication *p, const struct s3_bucket 
 {
     int rc = check_default(p);
 
-    if (rc == 0 && !p->only_checks) p->site->ledger->report->buckets++;
-    if (rc < 0 ||
-        (is_stand_in(bucket) && sherd_catalog_find_id(present, bucket->ns_name, bucket->id)))
-        return rc;
-    if (is_stand_in(bucket) && !p->only_checks)
+    if (rc < 0) return rc;
+    p->site->ledger->report->buckets += !p->only_checks;
+    if (!is_stand_in(bucket)) return publish_for_stand_in(p, bucket, present);
+    if (sherd_catalog_find_id(present, bucket->ns_name, bucket->id)) return 0;
+    if (!p->only_checks)
         sherd_ledger_notice(p->site->ledger, bucket->ns_name,
-                            "the archive lacks the name of a bucket, whose objects are in %s",
+                            "the objects of a bucket whose name is not known are in %s",
                             bucket->name);
     return publish(p, bucket);
 }
 
+/* An archive of format 1 has the names of buckets only with `default`, so it gives those of the
+ * namespaces that it lacks too, where they are free. */
 int sherd_publish_all(struct sherd_site *site, const struct sherd_archive_reader *archive,
                       const struct sherd_catalog *buckets, bool only_checks)
 {
@@ -232,8 +232,9 @@ int sherd_publish_all(struct sherd_site *site, const struct sherd_archive_reader
 
         if (is_restored(&p, bucket->ns_name))
             rc = publish_restored(&p, bucket, &present);
-        else if (has_other_names && sherd_archive_place_of(archive, bucket->ns_name) < 0)
-            rc = publish_name(&p, bucket, &present);
+        else if (has_other_names && sherd_archive_place_of(archive, bucket->ns_name) < 0 &&
+                 !sherd_catalog_find(&present, bucket->name))
+            rc = publish_for_stand_in(&p, bucket, &present);
     }
     sherd_catalog_fini(&present);
     return rc;
