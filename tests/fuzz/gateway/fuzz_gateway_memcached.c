@@ -10,7 +10,8 @@ static void record(const struct memcached_request *r, struct gateway_buffer *out
     struct memcached_result result = {.status = r->refusal, .reason = r->reason};
 
     SHERD_ASSERT(r->key.size <= MEMCACHED_KEY_MAX && r->value.size <= SHERD_VALUE_MAX);
-    SHERD_ASSERT((r->command == MEMCACHED_REFUSE) == (r->refusal > MEMCACHED_EXISTS));
+    SHERD_ASSERT(memcached_is_plain_set(r) ||
+                 (r->command == MEMCACHED_REFUSE) == (r->refusal > MEMCACHED_EXISTS));
     SHERD_ASSERT(r->command < MEMCACHED_GET || r->key.size != 0);
     if (r->command == MEMCACHED_IGNORE) return;
     gateway_buffer_add_number(out, r->command);
