@@ -83,10 +83,17 @@ static void on_completed(void *context, struct MHD_Connection *connection, void 
     *request = NULL;
 }
 
+/* libmicrohttpd 1.0 sends no 100 Continue for an empty body. botocore then misreads the next reply
+ * on the same connection, and waits until its timeout. */
+static bool may_lack_continue(const struct web_request *r)
+{
+    return r->length == 0 && web_request_header(r, MHD_HTTP_HEADER_EXPECT);
+}
+
 static enum MHD_Result send_reply(struct web_request *r)
 {
     if (!r->response) return MHD_NO;
-    if (r->daemon->is_draining)
+    if (r->daemon->is_draining || may_lack_continue(r))
         MHD_add_response_header(r->response, MHD_HTTP_HEADER_CONNECTION, "close");
     return MHD_queue_response(r->connection, r->status, r->response);
 }

@@ -317,12 +317,18 @@ class Bodies(Test):
         return connection
 
     def test_continue(self):
-        for body in (b"", b"value"):
-            connection = self.send_head(f"/{self.bucket}/k", len(body))
-            self.assertEqual(connection.sock.recv(25), b"HTTP/1.1 100 Continue\r\n\r\n")
-            connection.send(body)
-            self.assertEqual(connection.getresponse().status, 200)
-            self.assertEqual(self.get("k"), body)
+        connection = self.send_head(f"/{self.bucket}/k", len(b"value"))
+        self.assertEqual(connection.sock.recv(25), b"HTTP/1.1 100 Continue\r\n\r\n")
+        connection.send(b"value")
+        self.assertEqual(connection.getresponse().status, 200)
+        self.assertEqual(self.get("k"), b"value")
+
+    def test_an_empty_upload_does_not_spoil_the_next(self):
+        s3 = self.enterContext(contextlib.closing(s3test.client(read_timeout=20)))
+        for body in (b"", b"value", b""):
+            self.assertIn("ETag", s3.put_object(Bucket=self.bucket, Key="k", Body=body))
+        reply = self.send_head(f"/{self.bucket}/k", 0).getresponse()
+        self.assertEqual((reply.status, reply.will_close), (200, True))
 
     def test_a_refusal_needs_no_body(self):
         for target, status in (("/no-such-bucket/k", b"404"), ("/abc", b"400")):
