@@ -86,7 +86,7 @@ class Keys(Case):
         self.click("shop:cart")
         self.see("apples", "pre")
         self.see("It survives")
-        self.assertEqual(self.text("main button").split(), ["Reload", "Download"])
+        self.assertEqual(self.text("main button").split(), ["Reload", "Download", "Refresh"])
         self.open("key?ns=default")
         self.see("not create them")
         self.open("namespaces")
