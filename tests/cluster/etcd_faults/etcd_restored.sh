@@ -46,3 +46,16 @@ node start 0
 until_it_prints saved sherd -n locks get lock
 expect 0 sherd -n locks cas lock "$saved" "its version is as it was"
 write cyd
+
+# The steps of docs/raft.md, for a copy whose map is older than the node's.
+expect 0 sherd ns create later --timeout 30s
+go_back
+status_says "newer than the keeper's"
+prefix=$(etcd_keys /sherd/ | sed -n 's|/keeper/.*|/keeper|p' | head -n 1)
+etcd_post kv/deleterange "{\"key\":\"$(printf %s/ "$prefix" | base64 -w0)\",
+    \"range_end\":\"$(printf %s0 "$prefix" | base64 -w0)\"}" >/dev/null || fail "no delete"
+node kill 0
+node start 0 # a local server is given --keeper-lost
+expect 0 sherd status --wait 60
+until_it_prints saved sherd -n locks get lock
+write dan
