@@ -37,17 +37,15 @@ int sherd_greeting_ask(const char *address)
     return fd;
 }
 
-enum sherd_greeting sherd_greeting_read(int fd)
+enum sherd_greeting sherd_greeting_advance(int fd, bool *has_spoken)
 {
     uint8_t bytes[MECHANISM_AT + MECHANISM_BYTES];
-    ssize_t size = recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT | MSG_PEEK);
 
-    if (size < 1 || bytes[0] != opening[0]) return SHERD_GREETING_NONE;
-    if (size == sizeof(bytes))
-        return memcmp(bytes + MECHANISM_AT, "NULL", sizeof("NULL")) == 0
-                   ? SHERD_GREETING_WITHOUT_KEYS
-                   : SHERD_GREETING_WITH_KEYS;
-    return send(fd, opening, sizeof(opening), MSG_DONTWAIT | MSG_NOSIGNAL) == sizeof(opening)
-               ? SHERD_GREETING_BEGUN
-               : SHERD_GREETING_NONE;
+    if (!*has_spoken)
+        *has_spoken = send(fd, opening, sizeof(opening), MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
+    if (recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT | MSG_PEEK) != sizeof(bytes) ||
+        bytes[0] != opening[0])
+        return SHERD_GREETING_NONE;
+    return memcmp(bytes + MECHANISM_AT, "NULL", sizeof("NULL")) == 0 ? SHERD_GREETING_WITHOUT_KEYS
+                                                                     : SHERD_GREETING_WITH_KEYS;
 }

@@ -12,7 +12,6 @@
 
 enum sherd_greeting : uint8_t {
     SHERD_GREETING_NONE,
-    SHERD_GREETING_BEGUN, /* the rest has been asked for: read again later */
     SHERD_GREETING_WITH_KEYS,
     SHERD_GREETING_WITHOUT_KEYS,
 };
@@ -21,7 +20,8 @@ enum sherd_greeting : uint8_t {
  * caller closes, or -1. */
 int sherd_greeting_ask(const char *address);
 
-/* What has arrived on that descriptor by now. */
-enum sherd_greeting sherd_greeting_read(int fd);
+/* Call it whenever the descriptor has become writable or readable. It returns NONE until the
+ * mechanism has arrived. *has_spoken is false before the first call. */
+enum sherd_greeting sherd_greeting_advance(int fd, bool *has_spoken);
 
 #endif

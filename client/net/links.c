@@ -14,7 +14,6 @@
 #include "client/net/contexts.h"
 #include "client/net/curve.h"
 #include "client/net/frame.h"
-#include "client/net/greeting.h"
 #include "client/net/lookup.h"
 #include "client/net/tcp.h"
 
@@ -117,8 +116,28 @@ static int connect_to(struct sherd_link *l, const char *numeric)
 
 static void end_greeting(struct sherd_link *l)
 {
-    if (l->greeting >= 0) close(l->greeting);
+    if (l->greeting < 0) return;
+    epoll_ctl(l->all->epoll, EPOLL_CTL_DEL, l->greeting, NULL);
+    close(l->greeting);
     l->greeting = -1;
+}
+
+static void begin_greeting(struct sherd_link *l)
+{
+    struct epoll_event event = {.events = EPOLLIN | EPOLLOUT | EPOLLET};
+
+    event.data.ptr = &l->all->may_have_news;
+    l->has_spoken = false;
+    l->greeting = sherd_greeting_ask(l->address);
+    if (l->greeting >= 0 && epoll_ctl(l->all->epoll, EPOLL_CTL_ADD, l->greeting, &event) < 0)
+        end_greeting(l);
+}
+
+static void take_greeting(struct sherd_link *l)
+{
+    if (l->greeting < 0) return;
+    l->greeted = sherd_greeting_advance(l->greeting, &l->has_spoken);
+    if (l->greeted != SHERD_GREETING_NONE) end_greeting(l);
 }
 
 static void end_lookup(struct sherd_link *l)
@@ -266,12 +285,14 @@ int sherd_links_receive(struct sherd_links *all, struct sherd_incoming *in, void
  * side has keys, libzmq reports either the mismatch or such a hang-up, and the greeting tells. */
 static void note_hang_up(struct sherd_link *l)
 {
-    enum sherd_greeting greeting =
-        l->greeting >= 0 ? sherd_greeting_read(l->greeting) : SHERD_GREETING_NONE;
+    take_greeting(l);
 
-    if (greeting != SHERD_GREETING_BEGUN) end_greeting(l);
+    enum sherd_greeting greeting = l->greeted;
+
+    l->greeted = SHERD_GREETING_NONE;
+    end_greeting(l);
     if (l->all->is_cluster_key_proven) return;
-    if (l->greeting < 0) l->greeting = sherd_greeting_ask(l->address);
+    begin_greeting(l);
     l->hang_ups = greeting != SHERD_GREETING_NONE ? MIN(l->hang_ups + 1, HANG_UPS_MAX) : 0;
     if (greeting == SHERD_GREETING_WITH_KEYS && !l->all->has_keys)
         l->refusal = SHERD_REFUSAL_NEEDS_KEY;
@@ -326,8 +347,10 @@ void sherd_links_gather_news(struct sherd_links *all)
             note_event(l, event.kind);
     }
     all->may_have_news = all->is_untidy; /* then the look-ups have to wait */
-    for (struct sherd_link *l = LIST_FIRST(&all->list); l; l = LIST_NEXT(l, entry))
+    for (struct sherd_link *l = LIST_FIRST(&all->list); l; l = LIST_NEXT(l, entry)) {
         if (l->lookup >= 0 && !all->is_untidy) take_lookup(l);
+        take_greeting(l);
+    }
 }
 
 enum sherd_link_news sherd_link_take_news(struct sherd_link *l)

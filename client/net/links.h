@@ -21,6 +21,7 @@
 #include <bsd/sys/queue.h>
 
 #include "client/base/keys.h"
+#include "client/net/greeting.h"
 #include "client/net/refusal.h"
 #include "client/net/transport.h"
 #include "coord/base/limits.h"
@@ -56,6 +57,8 @@ struct sherd_link {
     enum sherd_refusal_cause refusal; /* of a handshake; the owner clears it when it has seen it */
     unsigned hang_ups;                /* handshakes that the server ended without a reason */
     int greeting;                     /* asked for after the last of them; negative: none */
+    bool has_spoken;                  /* on that descriptor */
+    enum sherd_greeting greeted;      /* what it has brought since the last hang-up */
     int lookup;                       /* its descriptor; negative: none */
     unsigned next_address;            /* the addresses of a name are tried in turn */
     uint64_t pause_us, paused_until_us; /* after the last attempt began */

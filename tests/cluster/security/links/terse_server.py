@@ -11,8 +11,8 @@ OPENING = b"\xff" + bytes(8) + b"\x7f\x03"
 
 class Greeter(socketserver.BaseRequestHandler):
     def handle(self):
+        received = self.request.recv(100)  # The peer speaks first.
         self.request.sendall(OPENING)
-        received = b""
         while len(received) < len(OPENING):
             more = self.request.recv(100)
             if not more:
