@@ -31,8 +31,24 @@ static void tell_lost_object(const struct sherd_ledger *t,
     if (t->options->notice) t->options->notice(t->options->context, ns, record->key, text);
 }
 
-static void count_loss(struct sherd_ledger *t, struct sherd_bytes key, const char *ns)
+/* The read that finds a loss marks it, which is a write, so the backup copies that key again. */
+static bool is_counted(struct sherd_ledger *t, const struct sherd_archive_record *record)
 {
+    uint8_t bytes[SHERD_KEY_BYTES_MAX];
+    struct sherd_written key = {
+        .key = {bytes, sherd_key_in(record->ns + 1, record->key, bytes)}
+    };
+    size_t before = t->lost.count;
+
+    return sherd_key_set_add(&t->lost, key) == 0 && t->lost.count == before;
+}
+
+static void count_loss(struct sherd_ledger *t, const struct sherd_archive_record *record,
+                       const char *ns)
+{
+    struct sherd_bytes key = record->key;
+
+    if (is_counted(t, record)) return;
     t->report->lost++;
     if (!t->options->notice || (t->names_objects && is_of_object(key))) return;
     t->options->notice(t->options->context, ns, key,
@@ -49,6 +65,7 @@ void sherd_ledger_count(struct sherd_ledger *t, const struct sherd_archive_recor
     case SHERD_ARCHIVE_BEGIN:
         report->values = report->changes = report->bytes = report->lost = report->expired = 0;
         t->is_in_changes = false;
+        sherd_key_set_clear(&t->lost);
         break;
     case SHERD_ARCHIVE_CHANGES: t->is_in_changes = true; break;
     case SHERD_ARCHIVE_VALUE:
@@ -58,7 +75,7 @@ void sherd_ledger_count(struct sherd_ledger *t, const struct sherd_archive_recor
         break;
     case SHERD_ARCHIVE_PART: report->bytes += record->data.size; break;
     case SHERD_ARCHIVE_CANCEL: *(t->is_in_changes ? &report->changes : &report->values) -= 1; break;
-    case SHERD_ARCHIVE_LOST: count_loss(t, record->key, ns); break;
+    case SHERD_ARCHIVE_LOST: count_loss(t, record, ns); break;
     case SHERD_ARCHIVE_LOST_OBJECT: tell_lost_object(t, record, ns); break;
     case SHERD_ARCHIVE_BUCKET: report->lost += record->data.size == 0; break;
     case SHERD_ARCHIVE_END: report->instant_ms = record->ms; break;
@@ -116,6 +133,7 @@ int sherd_ledger_check_write(struct sherd_ledger *t, int rc, struct sherd_client
 
 int sherd_ledger_end(struct sherd_ledger *t, int rc)
 {
+    sherd_key_set_clear(&t->lost);
     t->report->is_complete = rc == 0;
     if (rc == 0 && t->report->lost > 0) t->report->outcome = SHERD_LOST;
     return rc == -ECANCELED && t->report->outcome != SHERD_OK ? 0 : rc;

@@ -8,12 +8,14 @@
 #include <sherd/backup.h>
 
 #include "client/api/snapshot/archive.h"
+#include "client/api/snapshot/key_set.h"
 
 /* Set the first two members and zero the rest. */
 struct sherd_ledger {
     const struct sherd_archive_options *options;
     struct sherd_archive_report *report;
     bool is_in_changes;
+    struct sherd_key_set lost; /* until sherd_ledger_end() */
     bool names_objects; /* the archive has a LOST_OBJECT for the lost records of each object */
 };
 
