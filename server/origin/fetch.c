@@ -119,6 +119,7 @@ static enum sherd_outcome begin_upload(struct intake *in)
     if (is_zero(in->seen)) return SHERD_FULL;
     if (sherd_put_open(w->client, &fill, sherd_clock_ms_until(w->deadline_us), &in->upload) < 0)
         return SHERD_NO_QUORUM;
+    sherd_put_expect(in->upload, MAX(in->labels.size, in->size));
     return upload(in, (struct sherd_bytes){in->small.data, in->small.size});
 }
 

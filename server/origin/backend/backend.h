@@ -31,6 +31,7 @@ struct sherd_backend_result {
 /* What an origin says of a value. All zero: nothing. */
 struct sherd_backend_labels {
     bool is_uncacheable;
+    uint64_t size;     /* about */
     uint64_t fresh_ms; /* how long it may be cached; 0: there is no limit */
     char media_type[SHERD_BACKEND_TYPE_SIZE];
 };

@@ -173,6 +173,10 @@ static void read_file(struct folder *folder, struct sherd_driver_call *call,
             fail(call, "open the file", errno);
         return;
     }
+
+    struct stat status;
+
+    if (fstat(fd, &status) == 0) call->sink.labels->size = (uint64_t)status.st_size;
     while (sherd_driver_has_time(call)) {
         ssize_t size = read(fd, folder->piece, sizeof(folder->piece));
 

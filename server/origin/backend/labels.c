@@ -94,6 +94,11 @@ void sherd_origin_read_labels(CURL *curl, bool is_object, struct sherd_backend_l
     *out = (struct sherd_backend_labels){.is_uncacheable = d.is_no_store};
     read_media_type(curl, out->media_type);
 
+    curl_off_t length = -1;
+
+    curl_easy_getinfo(curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+    if (length > 0) out->size = (uint64_t)length;
+
     int64_t fresh_s = is_object ? UNSAID : lifetime_s_of(curl, &d);
 
     if (fresh_s == UNSAID) return;

@@ -82,6 +82,7 @@ static bool read_value(struct reply *r)
     uint64_t left = 0;
 
     if (!parse_header(r, &left)) return fail(r);
+    r->link->call->sink.labels->size = left;
     while (left > 0) {
         if (!fill(r)) return false;
 

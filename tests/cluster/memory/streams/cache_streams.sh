@@ -13,8 +13,8 @@ keeps() { # NS COUNT
 }
 
 # The limit is a quota, or the disks.
-cluster_up --nodes 3 --code 2+1 --store disk --max-disk 64MiB
-mkdir "$work/files"
+mkdir "$work/files" "$work/origin"
+cluster_up --nodes 3 --code 2+1 --store disk --max-disk 64MiB --origin-dirs "$work/origin"
 head -c 40000000 /dev/urandom | split -b 200000 - "$work/files/"
 head -c 150000000 /dev/zero >"$work/zeros"
 
@@ -35,3 +35,11 @@ for rules in '--quota 48MiB' '--quota 48MiB --compress lz4' ''; do
     esac
     expect 0 sherd ns drop cache
 done
+
+echo '== an origin tells the size, so a full cache takes its large value'
+head -c 30000000 /dev/urandom >"$work/origin/film"
+expect 0 sherd ns create cache --kind cache --tier disk --quota 48MiB
+fill_cache cache "$work/files"
+expect 0 sherd ns set cache --origin "file://$work/origin"
+expect 0 sherd -n cache get film --timeout 30s
+cmp "$out" "$work/origin/film" || fail "the value differs"
