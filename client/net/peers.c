@@ -365,6 +365,16 @@ static uint64_t ping_period_us(const struct sherd_peers *ps)
     return period_us < PING_US ? PING_US : period_us;
 }
 
+/* Whether no node of the map is within reach. If all have moved, only a seed can announce the map
+ * with their new addresses. */
+static bool is_stranded(const struct sherd_peers *ps)
+{
+    for (size_t i = 0; i < ps->count; i++)
+        if (ps->list[i]->node != SHERD_NO_PEER_NODE && ps->list[i]->state == SHERD_PEER_READY)
+            return false;
+    return ps->map_version != 0;
+}
+
 /* An idle node is asked too, for its clock. One that was late must answer to be trusted again. */
 static bool is_ping_due(const struct sherd_peers *ps, const struct sherd_peer *p, bool busy,
                         bool rests, uint64_t period_us)
@@ -372,7 +382,7 @@ static bool is_ping_due(const struct sherd_peers *ps, const struct sherd_peer *p
     bool is_greeting = p->state == SHERD_PEER_GREETING;
     bool is_rare = p->late || is_greeting || (!busy && !p->straggling);
 
-    if (p->node == SHERD_NO_PEER_NODE && !is_greeting) return false;
+    if (p->node == SHERD_NO_PEER_NODE && !is_greeting && !is_stranded(ps)) return false;
     if (p->pinged_us < ps->stepped_us && p->clock.read_us < ps->stepped_us) return true;
     return !rests && ps->now_us - p->pinged_us >= (is_rare ? SHERD_LATE_US : period_us);
 }
