@@ -3,6 +3,7 @@
 #include <sherd/accounts.h>
 #include <sherd/async.h>
 #include <sherd/backup.h>
+#include <sherd/buckets.h>
 #include <sherd/config.h>
 #include <sherd/context.h>
 #include <sherd/keeper.h>
@@ -10,6 +11,7 @@
 #include <sherd/origin.h>
 #include <sherd/pools.h>
 #include <sherd/rebalance.h>
+#include <sherd/shortage.h>
 #include <sherd/users.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -823,4 +825,42 @@ int sherd_user_await(struct sherd_client *c, const struct sherd_user *user, uint
     for (size_t i = 0; i < count; i++)
         is_behind[i] = cli_world_byte() & 1;
     return 0;
+}
+
+enum sherd_shortage sherd_shortage_of(struct sherd_client *c, uint32_t)
+{
+    SHERD_ASSERT(c != NULL);
+    return (enum sherd_shortage)(cli_world_byte() % (SHERD_SHORTAGE_MEMORY + 1));
+}
+
+const char *sherd_shortage_text(enum sherd_shortage) { return "full"; }
+
+int sherd_bucket_list(struct sherd_client *c, const char *, struct sherd_buckets *out,
+                      enum sherd_outcome *outcome)
+{
+    SHERD_ASSERT(c != NULL);
+    *outcome = cli_world_outcome();
+    *out = (struct sherd_buckets){};
+    if (*outcome != SHERD_OK || cli_world_byte() & 1) return 0;
+    *out = (struct sherd_buckets){malloc(sizeof(*out->list)), 1};
+    SHERD_ASSERT(out->list != NULL);
+    out->list[0] = (struct sherd_bucket){"bucket", "default"};
+    return 0;
+}
+
+int sherd_object_scan_lost(struct sherd_client *c, const char *, sherd_lost_object_fn *each,
+                           void *context, enum sherd_outcome *outcome)
+{
+    const struct sherd_lost_object object = {"bucket", {"\n", cli_world_byte() & 1}, 1};
+
+    SHERD_ASSERT(c != NULL);
+    *outcome = cli_world_outcome();
+    if (cli_world_byte() & 1) each(context, &object);
+    return 0;
+}
+
+int sherd_object_delete_lost(struct sherd_client *c, const char *ns, sherd_lost_object_fn *each,
+                             void *context, enum sherd_outcome *outcome)
+{
+    return sherd_object_scan_lost(c, ns, each, context, outcome);
 }

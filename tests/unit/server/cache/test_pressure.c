@@ -511,11 +511,11 @@ static void at_its_quota_a_cache_evicts_and_a_store_refuses(void **state)
     assert_in_range(s->node.queues.victims.count, 7, 12);
 }
 
-static void write_chunk(uint32_t index, uint64_t age_ms)
+static void write_chunk(uint32_t upload, uint64_t age_ms)
 {
     static const uint8_t shard[100000];
     const struct sherd_chunk chunk = {
-        .stamp = 1, .client = 1, .index = index, .owner = {"k", 1}
+        .stamp = 1 + upload, .client = 1, .index = 0, .owner = {"k", 1}
     };
     struct sherd_request r = request_of(SHERD_PREPARE, age_ms);
     uint8_t key[SHERD_KEY_BYTES_MAX];
@@ -532,7 +532,6 @@ static void a_chunk_goes_only_if_it_is_old_and_a_writer_waits(void **state)
 {
     (void)state;
     lead_a_cache();
-    s->node.partitions.namespaces.list[0].compress = 1; /* or the second chunk could not fit */
     for (uint32_t i = 0; s->node.counters.full == 0; i++)
         write_chunk(i, 0);
     sherd_eviction_relieve(&s->eviction);
