@@ -12,7 +12,7 @@
 
 #include "coord/wire/message.h"
 
-enum { SHERD_WIRE_MAGIC = 0x6873 /* "sh" */, SHERD_WIRE_VERSION = 3 };
+enum { SHERD_WIRE_MAGIC = 0x6873 /* "sh" */, SHERD_WIRE_VERSION = 4 };
 
 enum sherd_envelope_type { SHERD_REQUESTS = 1, SHERD_ANSWERS = 2 };
 

@@ -330,7 +330,7 @@ static void bytes_are_as_documented(void **state)
 {
     static const uint8_t expected[] =
         {
-            0x73, 0x68, 3,    1,    1,    0,    0,    0, /* magic, version, requests, one record */
+            0x73, 0x68, 4,    1,    1,    0,    0,    0, /* magic, version, requests, one record */
             11,   0,    0,    0,    0,    0,    0,    0,    12,   0,    0,    0,    0,
             0,    0,    0,    13,   0,    0,    0,    0,    0,    0,    0, /* session ... */
             14,   0,    0,    0,    0,    0,    0,    0,    15,   0,    0,    0,    0,
