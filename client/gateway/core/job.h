@@ -43,10 +43,11 @@ struct gateway_job {
     /* It only sets or deletes keys, whatever they held. Where writes go to an origin, which has no
      * transactions, it writes them one by one instead of ending UNSUPPORTED. */
     bool may_split;
+    bool only_adds; /* to a number or a text, so it replaces nothing and is never overtaken */
+    bool is_overtaken;
     /* Optional. Once it has left, the job replaces no value that is newer than its request. It
      * ends with CONFLICT instead, and `is_overtaken` is set. */
     struct gateway_sender *sender;
-    bool only_adds; /* to a number or a text, so it replaces nothing and is never overtaken */
 
     /* May be called several times, so it starts its reply anew each time and has no other effect.
      * Returns false to discard its changes; the outcome is then SHERD_DENIED. */
@@ -60,7 +61,6 @@ struct gateway_job {
      * place and runs again, and it may have raised the `need` of its keys. */
     bool (*recover)(struct gateway_job *job, enum sherd_outcome outcome);
 
-    bool is_overtaken;
     uint64_t now_ms; /* the cluster's time, for `run` */
 
     /* For jobs.c. */

@@ -1,5 +1,6 @@
 /* etcd_cases GROUP URLS FOLDER - the cases of the scripts beside it, which start etcd in FOLDER. */
 #include <errno.h>
+#include <glob.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -155,6 +156,25 @@ static void test_each_request_ends_once(void **state)
 
 /* ---- Members ---- */
 
+static bool has_stopped(long pid)
+{
+    char pattern[64], line[256];
+    glob_t threads;
+    bool is_stopped = true;
+
+    (void)snprintf(pattern, sizeof(pattern), "/proc/%ld/task/*/stat", pid);
+    assert_int_equal(glob(pattern, 0, nullptr, &threads), 0);
+    for (size_t i = 0; is_stopped && i < threads.gl_pathc; i++) {
+        FILE *file = fopen(threads.gl_pathv[i], "re");
+
+        is_stopped = file && fgets(line, sizeof(line), file) && strstr(line, ") T ");
+        if (file) (void)fclose(file);
+    }
+    globfree(&threads);
+    return is_stopped;
+}
+
+/* A member goes on answering until each of its threads has noticed a SIGSTOP. */
 static void signal_member(int member, int number)
 {
     char path[SHERD_CONF_PATH_BYTES_MAX], pid[16];
@@ -167,6 +187,8 @@ static void signal_member(int member, int number)
     assert_non_null(fgets(pid, sizeof(pid), file));
     (void)fclose(file);
     assert_int_equal(kill((pid_t)strtol(pid, NULL, 10), number), 0);
+    while (number == SIGSTOP && !has_stopped(strtol(pid, NULL, 10)))
+        usleep(RIG_POLL_US);
 }
 
 static void signal_members(int number)
@@ -213,8 +235,7 @@ static void test_only_a_repeatable_request_leaves_a_paused_member(void **state)
     signal_member(0, SIGSTOP);
     assert_int_equal(sherd_etcd_call(etcd, request, NULL), -ETIMEDOUT);
     write_in_the_end(6);
-    /* The member may have passed it on in the moment before all its threads stood still. */
-    assert_in_range(number_under("in doubt", "version"), 0, 1);
+    assert_int_equal(number_under("in doubt", "version"), 0);
     signal_member(0, SIGCONT);
 }
 

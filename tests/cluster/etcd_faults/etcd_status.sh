@@ -7,7 +7,8 @@
 . tests/cluster/harness/etcd.sh
 
 etcd_up 3
-cluster_up --nodes 1 --code 1+0 --store disk
+cluster_up --nodes 1 --code 1+0 --store disk --metrics
+metrics=http://127.0.0.1:$(sed -n 's/^metrics_port = "*\([0-9]*\).*/\1/p' "$cluster/node-0.conf")/metrics
 expect 0 sherd keeper migrate --dir "$cluster" --etcd-urls "$etcd_urls"
 expect 0 sherd ns create locks --engine raft --timeout 30s
 status_says 'etcd members: .*m[012] (leader)'
@@ -15,6 +16,7 @@ etcd_kill 2
 status_says "etcd's member m2 is down"
 expect 5 sherd status --json
 prints '"state":"down"'
+until_it_prints 'sherd_etcd_members_down 1' curl -s --noproxy '*' "$metrics"
 etcd_start 2
 expect 0 sherd status --wait 60
 
@@ -34,6 +36,7 @@ expect 0 sherd status --wait 60
 echo raft >"$work/denied"
 status_says 'Raft namespaces cannot be written: .*permission denied'
 expect 5 sherd status
+until_it_prints 'sherd_raft_failing 1' curl -s --noproxy '*' "$metrics"
 echo /metrics >"$work/denied"
 status_says 'Raft namespaces cannot be written: etcd does not report its size'
 : >"$work/denied"

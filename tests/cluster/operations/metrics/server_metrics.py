@@ -102,7 +102,8 @@ class Server(unittest.TestCase):
             shown.update(re.findall(r"^# TYPE (\w+)", page, re.M))
         listed = re.findall(r'"((?:sherd|process)_(?!gateway)\w+)"',
                             pathlib.Path("client/metrics/table.h").read_text())
-        self.assertEqual(shown, set(listed))
+        on_etcd = {"sherd_etcd_members_down", "sherd_raft_failing"}  # See etcd_status.sh.
+        self.assertEqual(shown, set(listed) - on_etcd)
 
     def test_3_other_requests(self):
         self.assertEqual(request(1, "/metrics", "HEAD"), (200, ""))
