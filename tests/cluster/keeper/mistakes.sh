@@ -134,6 +134,8 @@ status_says '256 of 256 partitions are lost'
 stop_all
 
 echo '== nobody carries the keeper of a new cluster'
+# With its folder made, a store does not wait for a map.
+for node in 0 1; do mkdir -p "$cluster/node-$node.keeperless/store-$node"; done
 for node in 0 1; do serve $node '/^keeper_dir/d; s/\.state"/.keeperless"/'; done
 status_says ":$((base_port + 1))  *starting"
 prints 'does not answer, and the first map comes from it'

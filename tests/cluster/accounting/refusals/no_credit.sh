@@ -32,7 +32,7 @@ expect 0 sherd ns create front --kind cache --origin "file://$origin" --write th
 s3_up --redis 127.0.0.1:0 --memcached 127.0.0.1:0 --ns data
 s3 "s3.create_bucket(Bucket='bucket')"
 s3 "s3.put_object(Bucket='bucket', Key='big', Body=bytes(3 << 20))"
-for key in a b c d e f; do expect 0 sherd -n data set $key old; done
+for key in a b c d e f g; do expect 0 sherd -n data set $key old; done
 expect 0 sherd -n data set big --file "$work/large"
 expect 0 sherd accounting on --price-mib-hour 1000 --price-write 10
 expect 0 sherd tenant create acme --namespaces data,front
@@ -63,8 +63,8 @@ is 2
 memcached 'set d 0 0 3\r\nnew\r\nget d'
 prints 'SERVER_ERROR'
 prints 'no credit'
-prints old
-memcached 'delete d'
+! grep -q old "$out" || fail "a set that failed has left the old value"
+memcached 'delete g'
 prints DELETED
 
 echo '== S3'

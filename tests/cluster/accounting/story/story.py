@@ -100,7 +100,11 @@ def delete_early(price, before_write, after_write):
     storage = PAYMENT - acme["balance"] - operations
     print(f"{storage} of {price} paid for {shortest:.1f} to {longest:.1f} s")
     assert PER_SECOND * shortest - 10 <= storage <= PER_SECOND * longest + 10, acme
-    assert price * (1 - TTL_ROUNDING) <= acme["totals"]["refunded"] + storage <= price + 1, acme
+    # A shard that moves to the new node may be refunded at its old one, and held again.
+    entries = ask("tenant", "statement", "acme", "--limit", "1000")["entries"]
+    holds = [entry["amount"] for entry in entries if entry["kind"] == "hold"]
+    assert acme["totals"]["refunded"] + storage == sum(holds), (acme, holds)
+    assert price * (1 - TTL_ROUNDING) <= sum(holds) and max(holds) <= price + 1, holds
 
 
 def expire():

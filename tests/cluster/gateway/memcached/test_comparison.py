@@ -28,10 +28,11 @@ FLAGS = [0, 0, 1, 2**32 - 1]
 TTLS = [0, 0, 10000, 50000]
 UNKNOWN_TOKEN = 2**62 + 1
 ARITHMETIC = re.compile(rb"incr|decr|ma |\x80[\x05\x06\x15\x16]")
+# A set with a bad data chunk has a key of its own, because only the gateway deletes the old value.
 MALFORMED = [
     b"", b"get", b"GET a", b"gat 1", b"gat x a", b"touch a", b"touch a x", b"incr a", b"incr a -1",
     b"decr a x", b"delete", b"delete a 1", b"delete a b c d", b"set a", b"set a 0 0 -1",
-    b"set a 0 0 1\r\nxyz", b"cas a 0 0 1", b"verbosity", b"verbosity x", b"verbosity 1",
+    b"set z 0 0 1\r\nxyz", b"cas a 0 0 1", b"verbosity", b"verbosity x", b"verbosity 1",
     b"flush_all x", b"stats x", b"mz a", b"mg", b"me", b"mg a Y", b"mg a v v", b"mg a Tx",
     b"mg ! b", b"mg a O" + b"o" * 32, b"md a Y", b"ma a Dx", b"ma a Mx", b"ms a", b"ms a x",
     b"ms a 1 MX\r\nx", b"ms a 1 MEE\r\nx", b"ms a 1 Fx\r\nx", b"delete " + b"k" * 251,
