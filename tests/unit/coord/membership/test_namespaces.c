@@ -421,7 +421,7 @@ static void set_origin(const char *url, enum sherd_write_mode mode)
 {
     struct sherd_namespace_change change = {
         .action = SHERD_NAMESPACE_SET,
-        .ns = {.name = "c", .write_mode = mode},
+        .ns = {.name = "c", .write_mode = (uint8_t)mode},
         .rules = SHERD_RULE_ORIGIN | SHERD_RULE_WRITE_MODE
     };
 
