@@ -19,6 +19,13 @@ s3() { # KEYS PATH CURL_OPTION...
         -H x-amz-content-sha256:UNSIGNED-PAYLOAD "$@" "$url"
 }
 
+redis_as() { # USER COMMAND...: signs in at the gateway, whose port is the fourth of two nodes
+    user=$1
+    shift
+    REDISCLI_AUTH=$(sed -n 's/.*password = "\(.*\)"/\1/p' "$work/$user.key") \
+        redis-cli -e -p $((base_port + 3)) --user "$user" "$@"
+}
+
 new_cluster() {
     [ -z "$cluster" ] || stop_servers --purge
     cluster_up --code 1+0 "$@"
@@ -37,7 +44,7 @@ expect 0 sherd ns create gone
 expect 0 sherd ns drop gone # so that the numbers of the others will differ
 expect 0 sherd ns create photos --pool fast
 expect 0 sherd ns create sessions --kind cache --default-ttl 600
-for user in alice bob; do
+for user in alice bob carol; do
     expect 0 sherd user add $user --role writer --out "$work/$user.key"
 done
 expect 0 sherd user revoke bob
@@ -76,6 +83,8 @@ expect 0 sherd restore "$archive";              notes 'the user admin is not res
 new_key=$(sed -n 's/.*need the line: //p' "$err")
 [ "$(s3_keys)" = "$old_s3_keys" ] || fail "s3.env does not have the restored keys"
 until_it_works s3 "$old_s3_keys" docs/contract; prints signed
+until_it_works redis_as carol ping;             prints PONG
+redis_as bob ping 2>&1 | grep -q WRONGPASS || fail "a revoked password was not refused"
 python3 - "$work/alice.key" "$new_key" >"$work/edited.key" <<'PYTHON'
 import re, sys
 print(re.sub('cluster-key = ".*"', lambda _: sys.argv[2], open(sys.argv[1]).read()))
