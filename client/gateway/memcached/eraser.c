@@ -5,13 +5,13 @@
 
 #include "client/base/log.h"
 
-enum { ERASURES_MAX = 16384, PAUSE_MS = 20 };
+enum { BYTES_MAX = 256 << 20, RUNNING_MAX = 256, PAUSE_MS = 20 };
 
 struct erasure {
     struct gateway_job job;
     struct gateway_key key;
     struct memcached_eraser *eraser;
-    SLIST_ENTRY(erasure) link;
+    STAILQ_ENTRY(erasure) link;
     char name[];
 };
 
@@ -19,9 +19,9 @@ struct memcached_eraser {
     struct gateway_task task;
     struct gateway_jobs *jobs;
     struct gateway_sender nobody; /* it has left, so its jobs spare newer values */
-    SLIST_HEAD(, erasure) paused;
+    STAILQ_HEAD(, erasure) waiting;
     uint64_t due_ms;
-    size_t count, dropped;
+    size_t bytes, running, dropped;
     bool is_draining;
 };
 
@@ -53,8 +53,14 @@ static void note_dropped(struct memcached_eraser *e)
 {
     if (e->dropped++ == 0)
         log_warn("memcached sets have failed, and their keys may keep old values: the gateway is "
-                 "stopping, or has %d such keys to delete already",
-                 ERASURES_MAX);
+                 "stopping, or has %d MiB of such keys to delete already",
+                 BYTES_MAX >> 20);
+}
+
+static void free_erasure(struct memcached_eraser *e, struct erasure *erasure)
+{
+    e->bytes -= sizeof(*erasure) + erasure->key.key.size;
+    free(erasure);
 }
 
 static void on_done(struct gateway_job *job, enum sherd_outcome outcome)
@@ -62,14 +68,38 @@ static void on_done(struct gateway_job *job, enum sherd_outcome outcome)
     struct erasure *erasure = (struct erasure *)job;
     struct memcached_eraser *e = erasure->eraser;
 
+    e->running--;
     if (may_pass(outcome) && !e->is_draining) {
-        if (SLIST_EMPTY(&e->paused)) e->due_ms = gateway_now_ms() + PAUSE_MS;
-        SLIST_INSERT_HEAD(&e->paused, erasure, link);
+        e->due_ms = gateway_now_ms() + PAUSE_MS;
+        STAILQ_INSERT_TAIL(&e->waiting, erasure, link);
         return;
     }
     if (may_pass(outcome)) note_dropped(e);
-    if (--e->count == 0 && !e->is_draining) e->dropped = 0;
-    free(erasure);
+    free_erasure(e, erasure);
+    if (e->bytes == 0 && !e->is_draining) e->dropped = 0;
+}
+
+static void begin(struct memcached_eraser *e, struct erasure *erasure)
+{
+    e->running++;
+    gateway_jobs_submit(e->jobs, &erasure->job);
+}
+
+/* A gateway that stops goes on for as long as the deletes succeed. */
+static int turn(struct gateway_task *task)
+{
+    struct memcached_eraser *e = (struct memcached_eraser *)task;
+    struct erasure *erasure;
+
+    while ((erasure = STAILQ_FIRST(&e->waiting)) != nullptr && e->running < RUNNING_MAX) {
+        if (gateway_now_ms() < e->due_ms) return PAUSE_MS;
+        STAILQ_REMOVE_HEAD(&e->waiting, link);
+        if (e->is_draining && e->dropped != 0)
+            free_erasure(e, erasure);
+        else
+            begin(e, erasure);
+    }
+    return erasure ? PAUSE_MS : -1;
 }
 
 void memcached_eraser_add(struct memcached_eraser *e, const struct gateway_key *key,
@@ -77,9 +107,9 @@ void memcached_eraser_add(struct memcached_eraser *e, const struct gateway_key *
 {
     if (!may_pass(failure)) return;
 
-    struct erasure *erasure = e->count < ERASURES_MAX && !e->is_draining
-                                  ? calloc(1, sizeof(*erasure) + key->key.size)
-                                  : nullptr;
+    size_t size = sizeof(struct erasure) + key->key.size;
+    struct erasure *erasure = e->bytes + size <= BYTES_MAX ? calloc(1, size) : nullptr;
+
     if (!erasure) {
         note_dropped(e);
         return;
@@ -95,29 +125,20 @@ void memcached_eraser_add(struct memcached_eraser *e, const struct gateway_key *
                                         .run = memcached_eraser_run,
                                         .done = on_done};
     erasure->eraser = e;
-    e->count++;
-    gateway_jobs_submit(e->jobs, &erasure->job);
-}
-
-static int turn(struct gateway_task *task)
-{
-    struct memcached_eraser *e = (struct memcached_eraser *)task;
-    struct erasure *erasure;
-
-    if (!SLIST_EMPTY(&e->paused) && gateway_now_ms() < e->due_ms) return PAUSE_MS;
-    while ((erasure = SLIST_FIRST(&e->paused)) != nullptr) {
-        SLIST_REMOVE_HEAD(&e->paused, link);
-        gateway_jobs_submit(e->jobs, &erasure->job);
-    }
-    return -1;
+    e->bytes += size;
+    if (e->running < RUNNING_MAX)
+        begin(e, erasure);
+    else
+        STAILQ_INSERT_TAIL(&e->waiting, erasure, link);
 }
 
 static bool drain(struct gateway_task *task)
 {
     struct memcached_eraser *e = (struct memcached_eraser *)task;
 
+    if (!e->is_draining) e->dropped = 0;
     e->is_draining = true;
-    return e->count == 0;
+    return e->bytes == 0;
 }
 
 struct memcached_eraser *memcached_eraser_new(struct gateway_thread *thread)
@@ -127,6 +148,7 @@ struct memcached_eraser *memcached_eraser_new(struct gateway_thread *thread)
     if (!e) return nullptr;
     e->task = (struct gateway_task){.turn = turn, .drain = drain};
     e->jobs = thread->jobs;
+    STAILQ_INIT(&e->waiting);
     e->nobody = (struct gateway_sender){.fd = -1, .has_left = true};
     gateway_loop_add_task(thread->loop, &e->task);
     return e;

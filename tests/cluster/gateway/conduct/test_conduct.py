@@ -207,12 +207,18 @@ class Outages(Case):
         sets = {key: warm.connect("memcached") for key in ("stale", "renewed")}
         for key, link in sets.items():
             self.assertEqual(link.ask(store(key, b"old")), b"STORED\r\n")
+        # These are more than a gateway deletes at a time.
+        crowd = {warm.connect("memcached"): [new_name() for _ in range(50)] for _ in range(8)}
+        crowd_keys = [key for keys in crowd.values() for key in keys]
+        sherd("mset", *(word for key in crowd_keys[::2] for word in (key, "old")))
         token = sherd("user", "token", self.user.name).stdout.strip()
         bearer = {"Authorization": "Bearer " + token}
         hang = self.enterContext(contextlib.ExitStack())
         with outage(), concurrent.futures.ThreadPoolExecutor() as pool:
             for key, link in sets.items():
                 link.send(store(key, b"new"))
+            for link, keys in crowd.items():
+                link.send(b"".join(store(key, b"new") for key in keys))
             cold = self.start()
             calls = [pool.submit(cold.call, "s3", "GET", "/"),
                      pool.submit(cold.call, "http", "GET", "/v1/session"),
@@ -222,7 +228,7 @@ class Outages(Case):
                 link.send(cold.sign_in_request(protocol) + b"get a\r\n")
                 self.assertRegex(link.input.read(), b"^%s.*list of users.*\r\n$" % code)
             self.assertEqual([call.result()[0] for call in calls], [503] * 3)
-            for link in sets.values():
+            for link in [*sets.values(), *list(crowd) * 50]:
                 self.assertIn(b"SERVER_ERROR", link.input.readline())
             hang.enter_context(frozen(warm.process.pid))
         wait_until(lambda: cold.call("http", "PUT", KEYS + "renewed", b"later")[0] == 204)
@@ -230,6 +236,7 @@ class Outages(Case):
         wait_until(lambda: cold.value("stale") is None)
         warm.stop()
         self.assertEqual(cold.value("renewed"), b"later")
+        self.assertEqual(cold.connect("redis").ask(command("EXISTS", *crowd_keys[::2])), b":0\r\n")
 
 
 class Revocations(Case):
