@@ -11,6 +11,7 @@
 #include "client/base/conf.h"
 #include "client/base/conf_values.h"
 #include "client/base/host.h"
+#include "client/value/compute.h"
 
 enum { SEEDS_MAX = SHERD_NODES_MAX, DEFAULT_TIMEOUT_MS = 5000 };
 
@@ -221,6 +222,14 @@ int sherd_submit(struct sherd_client *c, struct sherd_op *op)
     if (!sherd_op_kind_is_public(op->kind) || !sherd_client_is_key_in(op->ns, op->key))
         return -EINVAL;
     return sherd_engine_submit_counted(c->engine, op);
+}
+
+uint64_t sherd_version_ms(struct sherd_version version)
+{
+    struct sherd_ballot ballot = sherd_ballot_of(version);
+
+    return ballot.epoch != 0 ? sherd_clock_wall_ms(ballot.clock)
+                             : (sherd_raft_revision(ballot) >> SHERD_RAFT_SECOND_SHIFT) * 1000;
 }
 
 void sherd_withdraw(struct sherd_client *c, struct sherd_op *op)

@@ -7,9 +7,11 @@
 
 enum {
     READ_BYTES = 1 + 4,
-    WRITE_BYTES = READ_BYTES + 1 + 1 + BALLOT_BYTES + 5 * 8 + 4,
+    WRITE_BYTES = READ_BYTES + 1 + 1 + BALLOT_BYTES + 6 * 8 + 4,
     RESULT_BYTES = 1 + BALLOT_BYTES + 8 + 8 + 1 + 1 + 1,
     SIZES_BYTES = 2 + 4, /* of the attributes and of the value */
+    IS_UNCACHED = 1,
+    NEEDS_CONFIRMATION = 2,
 };
 
 static bool is_reserved_with(struct sherd_bytes key, struct sherd_bytes prefix)
@@ -86,6 +88,7 @@ void sherd_origin_request_encode(const struct sherd_origin_request *r, uint8_t *
     uint8_t *at = sherd_bytes_put_u32(sherd_bytes_put_u8(out, r->operation), r->timeout_ms);
 
     if (!has_write_fields(r)) return;
+    at = sherd_bytes_put_u64(at, r->sent_ms);
     at = sherd_bytes_put_u8(at, r->kind);
     at = sherd_bytes_put_u8(at, r->use_expect);
     at = put_ballot(at, r->expect);
@@ -100,6 +103,7 @@ void sherd_origin_request_encode(const struct sherd_origin_request *r, uint8_t *
 
 static void take_write(struct sherd_bytes_reader *in, struct sherd_origin_request *out)
 {
+    out->sent_ms = sherd_bytes_take_u64(in);
     out->kind = sherd_bytes_take_u8(in);
 
     uint8_t use_expect = sherd_bytes_take_u8(in);
@@ -130,7 +134,7 @@ int sherd_origin_request_decode(struct sherd_bytes body, struct sherd_origin_req
 
     *out = (struct sherd_origin_request){.operation = sherd_bytes_take_u8(&in)};
     out->timeout_ms = sherd_bytes_take_u32(&in);
-    sherd_bytes_require(&in, out->operation <= SHERD_ORIGIN_DISCARD);
+    sherd_bytes_require(&in, out->operation <= SHERD_ORIGIN_CONFIRM);
     if (has_write_fields(out)) take_write(&in, out);
     return end_of(&in);
 }
@@ -148,7 +152,8 @@ void sherd_origin_result_encode(const struct sherd_origin_result *r, uint8_t *ou
     at = sherd_bytes_put_u64(at, (uint64_t)r->number);
     at = sherd_bytes_put_u8(at, r->shards_held);
     at = sherd_bytes_put_u8(at, r->shards_total);
-    at = sherd_bytes_put_u8(at, r->is_uncached);
+    at = sherd_bytes_put_u8(at, (r->is_uncached ? IS_UNCACHED : 0) |
+                                    (r->needs_confirmation ? NEEDS_CONFIRMATION : 0));
     put_content(at, r->attributes, r->value);
 }
 
@@ -167,10 +172,11 @@ int sherd_origin_result_decode(struct sherd_bytes body, struct sherd_origin_resu
     out->shards_held = sherd_bytes_take_u8(&in);
     out->shards_total = sherd_bytes_take_u8(&in);
 
-    uint8_t is_uncached = sherd_bytes_take_u8(&in);
+    uint8_t flags = sherd_bytes_take_u8(&in);
 
-    sherd_bytes_require(&in, is_uncached <= 1);
-    out->is_uncached = is_uncached != 0;
+    sherd_bytes_require(&in, flags <= (IS_UNCACHED | NEEDS_CONFIRMATION));
+    out->is_uncached = (flags & IS_UNCACHED) != 0;
+    out->needs_confirmation = (flags & NEEDS_CONFIRMATION) != 0;
     take_content(&in, &out->attributes, &out->value);
     return end_of(&in);
 }

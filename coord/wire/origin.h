@@ -10,6 +10,11 @@
  *             for a moment
  *   DISCARD   gives up the journal entry whose version is `expect`, and the cached value
  *   WRITE     carries out a caller's write, in the origin and in the cache, at most once
+ *   CONFIRM   says that a WRITE of this session is still wanted, and gets its result
+ *
+ * A WRITE that was held up may be older than what another agent has written meanwhile. So the agent
+ * takes the key's lock, answers with `needs_confirmation`, and goes on only after a CONFIRM. Any
+ * write that begins after that CONFIRM was sent must wait for the lock.
  *
  * The outcomes of a RESULT, beside those that the write has in any namespace:
  *
@@ -44,6 +49,7 @@ enum sherd_origin_operation {
     SHERD_ORIGIN_WRITE,
     SHERD_ORIGIN_HOLD,
     SHERD_ORIGIN_DISCARD,
+    SHERD_ORIGIN_CONFIRM,
 };
 
 enum { SHERD_ORIGIN_REFUSAL_BYTES_MAX = 512 };
@@ -57,7 +63,8 @@ struct sherd_origin_request {
     uint8_t operation;
     uint32_t timeout_ms; /* the node answers about so long after its arrival, at the latest */
 
-    /* Only of a WRITE or DISCARD: the members of struct sherd_op. */
+    /* Only of a WRITE or DISCARD: the cluster's time, and the members of struct sherd_op. */
+    uint64_t sent_ms;
     uint8_t kind; /* a public enum sherd_op_kind that writes */
     bool use_expect;
     struct sherd_ballot expect;
@@ -74,6 +81,7 @@ struct sherd_origin_result {
     /* After OK to a FETCH or REFRESH: the value is uncacheable or the cache has no space for it, so
      * it is here, with a version that was never stored. */
     bool is_uncached;
+    bool needs_confirmation; /* of a WRITE, with NO_QUORUM: it waits for a CONFIRM */
     /* Of a WRITE: the results of struct sherd_op. */
     struct sherd_ballot version;
     uint64_t expires_ms;

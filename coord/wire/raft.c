@@ -5,7 +5,7 @@
 #include "coord/wire/fields.h"
 
 enum {
-    REQUEST_FIXED_BYTES = 1 + 1 + 4 + 8 + 8 + 8 + 4 + 4 + 2,
+    REQUEST_FIXED_BYTES = 1 + 1 + 4 + 8 + 8 + 8 + 8 + 4 + 4 + 2,
     RESULT_FIXED_BYTES = 1 + 8 + 8 + 4 + 4 + 4 + 4 + 2,
     ITEMS_BYTES_MAX = SHERD_RAFT_PAGE_KEYS_MAX * SHERD_RAFT_ITEM_BYTES_MAX,
 };
@@ -21,6 +21,7 @@ void sherd_raft_request_encode(const struct sherd_raft_request *r, uint8_t *out)
 
     at = sherd_bytes_put_u8(at, r->condition);
     at = sherd_bytes_put_u32(at, r->timeout_ms);
+    at = sherd_bytes_put_u64(at, r->sent_ms);
     at = sherd_bytes_put_u64(at, r->revision);
     at = sherd_bytes_put_u64(at, r->expires_ms);
     at = sherd_bytes_put_u64(at, r->from_hash);
@@ -51,6 +52,7 @@ int sherd_raft_request_decode(struct sherd_bytes body, struct sherd_raft_request
     out->operation = sherd_bytes_take_u8(&in);
     out->condition = sherd_bytes_take_u8(&in);
     out->timeout_ms = sherd_bytes_take_u32(&in);
+    out->sent_ms = sherd_bytes_take_u64(&in);
     out->revision = sherd_bytes_take_u64(&in);
     out->expires_ms = sherd_bytes_take_u64(&in);
     out->from_hash = sherd_bytes_take_u64(&in);

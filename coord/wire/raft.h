@@ -14,6 +14,9 @@
  *   NO_NAMESPACE              this node's map has no such Raft namespace, perhaps not yet
  *   FULL, TOO_BIG             nothing changed: etcd has no space for users, or the namespace's
  *                             limit on a value is lower
+ *   CLOCK                     nothing changed: a write that could replace any value has come so
+ *                             late that its caller may have made a newer one. The client reads,
+ *                             and sends it again on the condition that it names
  *   BAD_ARGUMENT, DAMAGED     the request, or what etcd holds under the key, is malformed
  *
  * A sender without the right gets a NACK with SHERD_REASON_DENIED instead. */
@@ -26,6 +29,9 @@ enum {
     SHERD_RAFT_VALUE_BYTES_MAX = 256 << 10, /* without its attributes */
     SHERD_RAFT_PAGE_KEYS_MAX = 256,
     SHERD_RAFT_ITEM_BYTES_MAX = 2 + SHERD_KEY_BYTES_MAX + 4,
+    /* A version begins with the second of its write. No etcd makes a million revisions in a second.
+     * If it did, versions would run ahead of the time, and still grow. */
+    SHERD_RAFT_SECOND_SHIFT = 20,
 };
 
 /* The numbers of both enumerations are wire format. */
@@ -49,6 +55,7 @@ enum sherd_raft_condition {
 struct sherd_raft_request {
     uint8_t operation, condition;
     uint32_t timeout_ms; /* the node does not begin it any later than this after its arrival */
+    uint64_t sent_ms;    /* by the cluster's time */
     uint64_t revision;   /* IF_REVISION: from 1 to INT64_MAX */
     uint64_t expires_ms; /* PUT: by the cluster's time; 0: never */
     struct sherd_bytes attributes, value; /* PUT */

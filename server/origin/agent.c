@@ -24,7 +24,8 @@ enum {
     TICK_MS = 100,
     IDLE_MS = 30000, /* then a worker closes its connections */
     FLUSH_MS = 10000,
-    GRACE_MS = 2000, /* for the jobs under way in a server that stops */
+    CONFIRM_MS = 1000, /* for a client to say that it still wants its write */
+    GRACE_MS = 2000,   /* for the jobs under way in a server that stops */
     SEARCH_PAUSE_MS = 5000,
     SEARCH_PAUSE_FACTOR = 20, /* times what the last search took, if that is longer */
     NOTE_PAUSE_MS = 5000,     /* after a failure to note the folder origins */
@@ -36,9 +37,10 @@ struct thread {
     struct sherd_agent *agent;
     pthread_t id;
     struct sherd_worker worker;
-    uint64_t map_version;               /* that the worker has */
-    const struct sherd_origin_job *job; /* under way; others read it under the mutex */
-    struct sherd_origin_jobs joined;    /* misses that share its outcome */
+    uint64_t map_version;                 /* that the worker has */
+    const struct sherd_origin_job *job;   /* under way; others read it under the mutex */
+    struct sherd_origin_job *unconfirmed; /* that job, while it waits for a CONFIRM */
+    struct sherd_origin_jobs joined;      /* misses that share its outcome */
 };
 
 struct sherd_agent {
@@ -52,7 +54,7 @@ struct sherd_agent {
     uint64_t review_us; /* the service's own */
 
     pthread_mutex_t mutex; /* for all that follows */
-    pthread_cond_t has_work, has_news;
+    pthread_cond_t has_work, has_news, has_confirmation;
     void *map;
     size_t map_size;
     uint64_t map_version;
@@ -256,6 +258,34 @@ static void serve_fetch(struct thread *t, struct sherd_origin_job *job)
     sherd_value_fini(&fetch.value);
 }
 
+static void hand_back(struct sherd_agent *a, struct sherd_origin_job *job)
+{
+    TAILQ_INSERT_TAIL(&a->ended, job, link);
+    atomic_store(&a->has_ended, true);
+    eventfd_write(a->notice, 1);
+}
+
+static bool await_confirmation(void *context, struct sherd_origin_job *job)
+{
+    struct thread *t = context;
+    struct sherd_agent *a = t->agent;
+    struct sherd_origin_job *question = sherd_origin_job_new_question(job);
+    uint64_t until_us = sherd_clock_now_us() + CONFIRM_MS * UINT64_C(1000);
+
+    if (!question) return false;
+    pthread_mutex_lock(&a->mutex);
+    t->unconfirmed = job;
+    hand_back(a, question);
+    while (t->unconfirmed && sherd_clock_now_us() < until_us)
+        wait_ms(a, &a->has_confirmation, sherd_clock_ms_until(until_us));
+
+    bool is_confirmed = !t->unconfirmed;
+
+    t->unconfirmed = nullptr;
+    pthread_mutex_unlock(&a->mutex);
+    return is_confirmed;
+}
+
 /* This and the next two are entered and left with the mutex. */
 static void serve(struct thread *t, struct sherd_origin_job *job)
 {
@@ -272,16 +302,14 @@ static void serve(struct thread *t, struct sherd_origin_job *job)
     else if (job->request.operation == SHERD_ORIGIN_DISCARD)
         sherd_origin_discard(&t->worker, job);
     else if (is_write(job))
-        is_unsettled = sherd_origin_write(&t->worker, job);
+        is_unsettled = sherd_origin_write(&t->worker, job, await_confirmation, t);
     else
         serve_fetch(t, job);
     pthread_mutex_lock(&a->mutex);
     t->job = NULL;
     if (is_unsettled) add_to_backlog(a, &job->key, false);
-    TAILQ_INSERT_TAIL(&a->ended, job, link);
+    hand_back(a, job);
     move_jobs(&a->ended, &t->joined);
-    atomic_store(&a->has_ended, true);
-    eventfd_write(a->notice, 1);
 }
 
 static void settle(struct thread *t, struct sherd_backlog_item *item)
@@ -443,6 +471,7 @@ static void *run_finder(void *context)
 static void free_agent(struct sherd_agent *a)
 {
     sherd_backlog_fini(&a->backlog);
+    pthread_cond_destroy(&a->has_confirmation);
     pthread_cond_destroy(&a->has_news);
     pthread_cond_destroy(&a->has_work);
     pthread_mutex_destroy(&a->mutex);
@@ -472,6 +501,7 @@ int sherd_agent_start(const struct sherd_conf *conf, const struct sherd_keys *ke
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
     pthread_cond_init(&a->has_work, &monotonic);
     pthread_cond_init(&a->has_news, &monotonic);
+    pthread_cond_init(&a->has_confirmation, &monotonic);
     pthread_condattr_destroy(&monotonic);
 
     int rc = start_thread(a, &a->finder, run_finder);
@@ -554,8 +584,30 @@ int sherd_agent_set_map(struct sherd_agent *a, struct sherd_bytes map, uint64_t 
     return 0;
 }
 
+/* The write's result then answers the CONFIRM. A client has one write of a key under way. */
+static bool take_confirmation(struct sherd_agent *a, struct sherd_origin_job *confirmation)
+{
+    bool is_awaited = false;
+
+    pthread_mutex_lock(&a->mutex);
+    for (struct thread *t = a->threads; t < a->threads + a->thread_count && !is_awaited; t++) {
+        struct sherd_origin_job *job = t->unconfirmed;
+
+        is_awaited = job && job->sender.address.session == confirmation->sender.address.session &&
+                     sherd_origin_key_equals(&job->key, &confirmation->key);
+        if (!is_awaited) continue;
+        job->sender = confirmation->sender;
+        t->unconfirmed = nullptr;
+        pthread_cond_broadcast(&a->has_confirmation);
+    }
+    pthread_mutex_unlock(&a->mutex);
+    if (is_awaited) sherd_origin_job_free(confirmation);
+    return is_awaited;
+}
+
 bool sherd_agent_submit(struct sherd_agent *a, struct sherd_origin_job *job)
 {
+    if (job->request.operation == SHERD_ORIGIN_CONFIRM) return take_confirmation(a, job);
     pthread_mutex_lock(&a->mutex);
 
     bool has_space = a->waiting_bytes + job->bytes <= WAITING_BYTES_MAX;

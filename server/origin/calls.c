@@ -8,11 +8,15 @@
 
 #include "server/origin/mounts.h"
 
-/* Passes a source on, and takes its fingerprint. */
+/* Passes a source on, and notes its fingerprint in the lock before the last bytes. */
 struct printer {
-    struct sherd_backend_source source;
+    struct sherd_worker *worker;
+    struct sherd_origin_lock *lock;
+    struct sherd_backend_source source; /* its size is what is left */
     XXH64_state_t state;
 };
+
+static constexpr struct sherd_backend_result STOPPED = {.status = SHERD_BACKEND_STOPPED};
 
 struct chunks_source {
     struct sherd_worker *worker;
@@ -52,32 +56,37 @@ static uint64_t seed_of(const struct sherd_worker *w)
     return XXH64(w->ns.origin, strlen(w->ns.origin), 0);
 }
 
+static bool note_if_complete(struct printer *p)
+{
+    return p->source.size != 0 ||
+           sherd_origin_lock_note(p->worker, p->lock, XXH64_digest(&p->state));
+}
+
 static bool read_and_print(void *context, void *buffer, size_t size)
 {
     struct printer *p = context;
 
-    return p->source.read(p->source.context, buffer, size) &&
-           XXH64_update(&p->state, buffer, size) == XXH_OK;
+    if (!p->source.read(p->source.context, buffer, size)) return false;
+    p->source.size -= size;
+    return size == 0 || (XXH64_update(&p->state, buffer, size) == XXH_OK && note_if_complete(p));
 }
 
 static struct sherd_backend_result put(struct sherd_worker *w, struct sherd_backend_source source,
-                                       uint64_t *fingerprint)
+                                       struct sherd_origin_lock *lock)
 {
-    struct printer p = {.source = source};
+    struct printer p = {.worker = w, .lock = lock, .source = source};
 
     XXH64_reset(&p.state, seed_of(w));
-
-    struct sherd_backend_result result = sherd_backend_put(
-        w->backend, w->key.name, (struct sherd_backend_source){source.size, read_and_print, &p},
-        w->deadline_us);
-
-    *fingerprint = XXH64_digest(&p.state);
-    return result;
+    if (!note_if_complete(&p)) return STOPPED;
+    return sherd_backend_put(w->backend, w->key.name,
+                             (struct sherd_backend_source){source.size, read_and_print, &p},
+                             w->deadline_us);
 }
 
 /* The chunks are read as those of a value, although they have not become one yet. */
-static struct sherd_backend_result
-put_chunks(struct sherd_worker *w, const struct sherd_chunks_name *chunks, uint64_t *fingerprint)
+static struct sherd_backend_result put_chunks(struct sherd_worker *w,
+                                              const struct sherd_chunks_name *chunks,
+                                              struct sherd_origin_lock *lock)
 {
     const struct sherd_op look = {.kind = SHERD_OP_LOOK,
                                   .ns = sherd_worker_ns(w),
@@ -86,23 +95,28 @@ put_chunks(struct sherd_worker *w, const struct sherd_chunks_name *chunks, uint6
                                   .large = chunks->stamp,
                                   .uploader = chunks->uploader};
     struct chunks_source source = {.worker = w};
-    struct sherd_backend_result result = {.status = SHERD_BACKEND_STOPPED};
 
-    if (sherd_get_open(w->client, &look, &source.download) < 0) return result;
-    result = put(w, (struct sherd_backend_source){chunks->size, read_chunks, &source}, fingerprint);
+    if (sherd_get_open(w->client, &look, &source.download) < 0) return STOPPED;
+
+    struct sherd_backend_result result =
+        put(w, (struct sherd_backend_source){chunks->size, read_chunks, &source}, lock);
+
     sherd_get_end(source.download);
     return result;
 }
 
-static struct sherd_backend_result
-send_change(struct sherd_worker *w, const struct sherd_origin_change *change, uint64_t *fingerprint)
+static struct sherd_backend_result send_change(struct sherd_worker *w,
+                                               const struct sherd_origin_change *change,
+                                               struct sherd_origin_lock *lock)
 {
     struct sherd_bytes rest = change->value;
 
-    *fingerprint = seed_of(w);
-    if (change->is_deletion) return sherd_backend_delete(w->backend, w->key.name, w->deadline_us);
-    if (change->chunks.stamp != 0) return put_chunks(w, &change->chunks, fingerprint);
-    return put(w, (struct sherd_backend_source){rest.size, read_bytes, &rest}, fingerprint);
+    if (change->is_deletion)
+        return sherd_origin_lock_note(w, lock, seed_of(w))
+                   ? sherd_backend_delete(w->backend, w->key.name, w->deadline_us)
+                   : STOPPED;
+    if (change->chunks.stamp != 0) return put_chunks(w, &change->chunks, lock);
+    return put(w, (struct sherd_backend_source){rest.size, read_bytes, &rest}, lock);
 }
 
 /* It is asked after a call too, since a file system may have been unmounted just before that. */
@@ -117,15 +131,17 @@ static bool is_ready(struct sherd_worker *w)
 }
 
 enum sherd_outcome sherd_origin_put(struct sherd_worker *w,
-                                    const struct sherd_origin_change *change, uint64_t *fingerprint)
+                                    const struct sherd_origin_change *change,
+                                    struct sherd_origin_lock *lock)
 {
     if (sherd_worker_is_late(w)) return SHERD_TIMEOUT;
     if (!is_ready(w)) return SHERD_ORIGIN_FAILED;
 
-    struct sherd_backend_result result = send_change(w, change, fingerprint);
+    struct sherd_backend_result result = send_change(w, change, lock);
 
+    lock->lingers = result.status == SHERD_BACKEND_OK ? !is_ready(w) : result.is_uncertain;
     if (result.status == SHERD_BACKEND_OK) {
-        if (!is_ready(w)) return SHERD_UNCERTAIN;
+        if (lock->lingers) return SHERD_UNCERTAIN;
         atomic_fetch_add(&w->counters->writes, 1);
         return SHERD_OK;
     }

@@ -9,6 +9,7 @@ static constexpr uint64_t LASTS_MS = 10ULL * 60 * 1000;
 static constexpr size_t OPEN_MAX = 128;
 
 struct doubt {
+    struct sherd_version version; /* of the record; the holders of both locks write it */
     uint64_t expires_ms;
     uint64_t kept; /* the fingerprint of the newest write that the origin has taken */
     uint8_t older; /* how many of `open` were sent before that */
@@ -19,10 +20,12 @@ struct doubt {
 /* Returns OK, with a count of 0 if there is no doubt. */
 static enum sherd_outcome load(struct sherd_worker *w, struct doubt *d)
 {
-    struct sherd_op get = {.kind = SHERD_OP_GET, .timeout_ms = SHERD_WORKER_STEP_MS};
+    struct sherd_op get = {
+        .kind = SHERD_OP_GET, .tell_deletion = true, .timeout_ms = SHERD_WORKER_STEP_MS};
 
     *d = (struct doubt){};
-    if (sherd_worker_run_on(w, RECORD, &get) != SHERD_OK)
+    if (sherd_worker_run_on(w, RECORD, &get) != SHERD_NOT_FOUND) d->version = get.result.version;
+    if (get.outcome != SHERD_OK)
         return get.outcome == SHERD_NOT_FOUND || get.outcome == SHERD_LOST ? SHERD_OK : get.outcome;
 
     struct sherd_bytes_reader in =
@@ -48,7 +51,8 @@ static enum sherd_outcome store(struct sherd_worker *w, const struct doubt *d)
         at = sherd_bytes_put_u64(at, d->open[i]);
 
     struct sherd_op set = {
-        .kind = SHERD_OP_SET,
+        .kind = SHERD_OP_CAS,
+        .expect = d->version,
         .value = {bytes, (size_t)(at - bytes)},
         .expires_ms = d->expires_ms,
         .timeout_ms = SHERD_WORKER_STEP_MS
@@ -80,25 +84,37 @@ static void add_open(struct doubt *d, uint64_t fingerprint)
     d->open[d->count++] = fingerprint;
 }
 
-/* No copy is needed if the only open write is an attempt with the same value. A full namespace must
- * not keep the journal from draining, so it goes without one too. */
-static enum sherd_outcome keep(struct sherd_worker *w, struct doubt *d,
-                               const struct sherd_origin_change *change, uint64_t fingerprint)
+/* If the write cannot be recorded, the lock is left to lapse again. */
+enum sherd_outcome sherd_doubt_take_lock(struct sherd_worker *w, struct sherd_origin_lock *lock)
+{
+    enum sherd_outcome outcome = sherd_origin_lock_take(w, lock);
+    struct doubt d;
+
+    if (outcome != SHERD_OK || !lock->has_open) return outcome;
+    lock->lingers = load(w, &d) != SHERD_OK;
+    if (!lock->lingers) {
+        add_open(&d, lock->open);
+        d.expires_ms = sherd_now_ms(w->client) + LASTS_MS;
+        lock->lingers = store(w, &d) != SHERD_OK;
+    }
+    lock->has_open = lock->lingers;
+    if (!lock->lingers) return SHERD_OK;
+    sherd_origin_lock_release(w, lock);
+    return SHERD_NO_QUORUM;
+}
+
+/* No copy is needed if the only open write is an attempt with the same value. */
+static bool keep(struct sherd_worker *w, struct doubt *d, const struct sherd_origin_change *change,
+                 uint64_t fingerprint)
 {
     bool is_needed = d->count > 1 || d->open[0] != fingerprint;
-    enum sherd_outcome outcome =
-        is_needed ? sherd_origin_change_store(w, SHERD_DOUBT_KEPT, change, d->expires_ms)
-                  : SHERD_OK;
 
-    if (outcome == SHERD_FULL)
-        log_warn("the namespace %s is too full to guard a write against an older one that its "
-                 "origin may still carry out",
-                 w->ns.name);
-    else if (outcome != SHERD_OK)
-        return outcome;
+    if (is_needed &&
+        sherd_origin_change_store(w, SHERD_DOUBT_KEPT, change, d->expires_ms) != SHERD_OK)
+        return false;
     d->kept = fingerprint;
-    d->older = is_needed && outcome == SHERD_OK ? d->count : 0;
-    return store(w, d);
+    d->older = is_needed ? d->count : 0;
+    return store(w, d) == SHERD_OK;
 }
 
 enum sherd_outcome sherd_doubt_push(struct sherd_worker *w,
@@ -106,19 +122,13 @@ enum sherd_outcome sherd_doubt_push(struct sherd_worker *w,
                                     struct sherd_origin_lock *lock)
 {
     struct doubt d;
-    uint64_t fingerprint = 0;
-    enum sherd_outcome outcome = load(w, &d);
 
-    if (outcome != SHERD_OK) return SHERD_NO_QUORUM;
-    outcome = sherd_origin_put(w, change, &fingerprint);
-    if (outcome == SHERD_OK && d.count != 0 && keep(w, &d, change, fingerprint) != SHERD_OK)
-        return SHERD_UNCERTAIN;
-    if (outcome != SHERD_UNCERTAIN) return outcome;
-    lock->lingers = true;
-    add_open(&d, fingerprint);
-    d.expires_ms = sherd_now_ms(w->client) + LASTS_MS;
-    store(w, &d);
-    return outcome;
+    if (load(w, &d) != SHERD_OK) return SHERD_NO_QUORUM;
+
+    enum sherd_outcome outcome = sherd_origin_put(w, change, lock);
+
+    if (outcome != SHERD_OK || d.count == 0) return outcome;
+    return keep(w, &d, change, lock->open) ? SHERD_OK : SHERD_UNCERTAIN;
 }
 
 bool sherd_doubt_is_overtaken(struct sherd_worker *w)
@@ -136,15 +146,13 @@ bool sherd_doubt_is_overtaken(struct sherd_worker *w)
 void sherd_doubt_repair(struct sherd_worker *w, struct sherd_origin_lock *lock)
 {
     struct sherd_stored_change kept = {};
-    uint64_t fingerprint = 0;
 
     if (!sherd_doubt_is_overtaken(w)) return;
 
     enum sherd_outcome outcome = sherd_origin_change_load(w, SHERD_DOUBT_KEPT, &kept);
 
-    if (outcome == SHERD_OK) outcome = sherd_origin_put(w, &kept.change, &fingerprint);
+    if (outcome == SHERD_OK) outcome = sherd_origin_put(w, &kept.change, lock);
     sherd_value_fini(&kept.stored);
-    lock->lingers = outcome == SHERD_UNCERTAIN;
     if (outcome == SHERD_OK) sherd_worker_drop_cached(w);
     log_warn("the origin of the namespace %s has carried out a failed write after a later one, "
              "which %s",

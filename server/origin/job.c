@@ -58,6 +58,17 @@ int sherd_origin_job_new(const struct sherd_request *r, uint64_t cluster,
     return 0;
 }
 
+struct sherd_origin_job *sherd_origin_job_new_question(const struct sherd_origin_job *write)
+{
+    struct sherd_origin_job *job = calloc(1, sizeof(*job));
+
+    if (!job) return nullptr;
+    job->sender = write->sender;
+    sherd_origin_job_answer(
+        job, &(struct sherd_origin_result){.outcome = SHERD_NO_QUORUM, .needs_confirmation = true});
+    return job;
+}
+
 void sherd_origin_job_free(struct sherd_origin_job *job)
 {
     free(job->large_result);

@@ -38,6 +38,10 @@ bool sherd_origin_key_equals(const struct sherd_origin_key *a, const struct sher
 /* Checks and copies a request. 0, -EBADMSG or -ENOMEM. */
 int sherd_origin_job_new(const struct sherd_request *r, uint64_t cluster,
                          struct sherd_origin_job **out);
+
+/* A job whose result asks the sender of this write for a CONFIRM. nullptr: no memory. */
+struct sherd_origin_job *sherd_origin_job_new_question(const struct sherd_origin_job *write);
+
 void sherd_origin_job_free(struct sherd_origin_job *job);
 
 /* Each replaces the result that the job has. */

@@ -69,7 +69,7 @@ static enum sherd_outcome send_entry(struct sherd_worker *w,
 enum sherd_outcome sherd_journal_flush(struct sherd_worker *w, bool gives_up)
 {
     struct sherd_origin_lock lock = {.prefix = SHERD_LOCK_FLUSH, .gives_up = gives_up};
-    enum sherd_outcome outcome = sherd_origin_lock_take(w, &lock);
+    enum sherd_outcome outcome = sherd_doubt_take_lock(w, &lock);
     struct sherd_stored_change entry;
 
     if (outcome != SHERD_OK) return outcome;
@@ -90,7 +90,7 @@ enum sherd_outcome sherd_journal_supersede(struct sherd_worker *w,
 {
     struct sherd_origin_lock lock = {.prefix = SHERD_LOCK_FLUSH};
     struct sherd_op delete = {.kind = SHERD_OP_DELETE, .timeout_ms = SHERD_WORKER_STEP_MS};
-    enum sherd_outcome outcome = sherd_origin_lock_take(w, &lock);
+    enum sherd_outcome outcome = sherd_doubt_take_lock(w, &lock);
 
     if (outcome != SHERD_OK) return outcome;
     outcome = sherd_doubt_push(w, change, &lock);
@@ -104,7 +104,7 @@ enum sherd_outcome sherd_journal_supersede(struct sherd_worker *w,
 enum sherd_outcome sherd_journal_discard(struct sherd_worker *w, struct sherd_version version)
 {
     struct sherd_origin_lock lock = {.prefix = SHERD_LOCK_FLUSH};
-    enum sherd_outcome outcome = sherd_origin_lock_take(w, &lock);
+    enum sherd_outcome outcome = sherd_doubt_take_lock(w, &lock);
 
     if (outcome != SHERD_OK) return outcome;
     outcome = remove_entry(w, version);

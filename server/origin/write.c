@@ -10,6 +10,9 @@
 #include "server/origin/journal.h"
 #include "server/origin/lock.h"
 
+/* Estimates of the cluster's time differ by about as much. */
+static constexpr uint64_t PROMPT_MS = 20;
+
 struct write {
     struct sherd_worker *worker;
     struct sherd_op op; /* the caller's */
@@ -49,7 +52,7 @@ static struct sherd_op op_of(const struct sherd_origin_request *r)
 
 static enum sherd_outcome take_lock(struct sherd_worker *w, struct sherd_origin_lock *lock)
 {
-    enum sherd_outcome outcome = sherd_origin_lock_take(w, lock);
+    enum sherd_outcome outcome = sherd_doubt_take_lock(w, lock);
 
     if (outcome != SHERD_OK || !lock->has_lapsed) return outcome;
     return sherd_worker_drop_cached(w) ? SHERD_OK : SHERD_NO_QUORUM;
@@ -231,7 +234,8 @@ static void answer(struct write *x, struct sherd_origin_job *job, enum sherd_out
     sherd_origin_job_answer(job, &x->result);
 }
 
-bool sherd_origin_write(struct sherd_worker *w, struct sherd_origin_job *job)
+bool sherd_origin_write(struct sherd_worker *w, struct sherd_origin_job *job,
+                        sherd_origin_confirmer *confirm, void *context)
 {
     struct write x = {.worker = w,
                       .op = op_of(&job->request),
@@ -241,7 +245,9 @@ bool sherd_origin_write(struct sherd_worker *w, struct sherd_origin_job *job)
         w->ns.write_mode == SHERD_WRITE_NONE ? SHERD_NO_NAMESPACE : take_lock(w, &x.lock);
 
     if (outcome == SHERD_OK) {
-        outcome = write_locked(&x);
+        bool is_prompt = sherd_now_ms(w->client) - PROMPT_MS <= job->request.sent_ms;
+
+        outcome = is_prompt || confirm(context, job) ? write_locked(&x) : SHERD_NO_QUORUM;
         if (!x.keeps_lock) sherd_origin_lock_release(w, &x.lock);
     }
     answer(&x, job, outcome);
@@ -272,7 +278,7 @@ static void undo_overtaking(struct sherd_worker *w)
     struct sherd_origin_lock flush = {.prefix = SHERD_LOCK_FLUSH};
 
     if (!sherd_doubt_is_overtaken(w) || take_lock(w, &write) != SHERD_OK) return;
-    if (sherd_origin_lock_take(w, &flush) == SHERD_OK) {
+    if (sherd_doubt_take_lock(w, &flush) == SHERD_OK) {
         sherd_doubt_repair(w, &write);
         flush.lingers = write.lingers;
         sherd_origin_lock_release(w, &flush);

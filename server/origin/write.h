@@ -8,8 +8,12 @@
 
 #include "server/origin/worker.h"
 
+/* Asks whether the job's client still wants it (coord/wire/origin.h), and waits for the answer. */
+typedef bool sherd_origin_confirmer(void *context, struct sherd_origin_job *job);
+
 /* Answers the job. Returns true if it leaves something for sherd_origin_settle() to do. */
-bool sherd_origin_write(struct sherd_worker *w, struct sherd_origin_job *job);
+bool sherd_origin_write(struct sherd_worker *w, struct sherd_origin_job *job,
+                        sherd_origin_confirmer *confirm, void *context);
 
 /* Answers a DISCARD. */
 void sherd_origin_discard(struct sherd_worker *w, struct sherd_origin_job *job);

@@ -9,7 +9,7 @@
 #include "coord/map/namespace.h"
 #include "server/raft/keyspace.h"
 
-enum { TIMEOUT_MS_MAX = 10000, REVISION_BITS = 40 };
+enum { TIMEOUT_MS_MAX = 10000, REVISION_BITS = 40, LATE_MS = 500 };
 
 static bool is_key(struct sherd_bytes key, bool may_be_empty)
 {
@@ -52,6 +52,14 @@ void sherd_raft_job_free(struct sherd_raft_job *job)
 }
 
 /* ---- Requests ---- */
+
+bool sherd_raft_job_is_late(const struct sherd_raft_job *job, uint64_t now_ms)
+{
+    const struct sherd_raft_request *r = &job->request;
+
+    return sherd_raft_is_write(r->operation) && now_ms - MIN(now_ms, r->sent_ms) > LATE_MS &&
+           (r->condition == SHERD_RAFT_ALWAYS || r->condition == SHERD_RAFT_IF_PRESENT);
+}
 
 /* Deletes the value if it has expired, and reads it otherwise. */
 static json_t *purge_or_read(const struct sherd_raft_names *names, uint64_t now_ms)

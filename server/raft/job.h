@@ -55,6 +55,10 @@ int sherd_raft_job_new(const struct sherd_request *r, const struct sherd_partiti
                        uint64_t now_us, struct sherd_raft_job **out);
 void sherd_raft_job_free(struct sherd_raft_job *job);
 
+/* Whether it is a write that must not go to etcd any more, because it could replace a later one.
+ * One that is held up inside etcd is stopped by the record of the second (versions.h). */
+bool sherd_raft_job_is_late(const struct sherd_raft_job *job, uint64_t now_ms);
+
 /* What to ask etcd next. `prefix` is that of sherd_etcd_prefix(). */
 struct sherd_etcd_request sherd_raft_job_request(struct sherd_raft_job *job, const char *prefix);
 

@@ -79,6 +79,11 @@ static sherd_etcd_done on_reply;
 
 static void ask(struct sherd_raft *raft, struct sherd_raft_job *job)
 {
+    if (sherd_raft_job_is_late(job, cluster_time_ms(raft, sherd_clock_now_us()))) {
+        refuse(raft, job, SHERD_CLOCK);
+        return;
+    }
+
     struct sherd_etcd_request request = sherd_raft_job_request(job, sherd_etcd_prefix(raft->etcd));
 
     if (sherd_etcd_start(raft->etcd, request, on_reply, job) == 0)

@@ -7,25 +7,24 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* No etcd makes a million revisions in a second. If it did, versions would run ahead of the time,
- * and still grow. */
-static constexpr unsigned SECOND_SHIFT = 20;
+#include "coord/wire/raft.h"
+
 static constexpr uint64_t SECOND_MAX = UINT64_C(1) << 42;
 
 uint64_t sherd_raft_second_base(struct sherd_raft_second record)
 {
-    return (record.second << SECOND_SHIFT) - (uint64_t)record.revision;
+    return (record.second << SHERD_RAFT_SECOND_SHIFT) - (uint64_t)record.revision;
 }
 
 bool sherd_raft_versions_are_stale(const struct sherd_raft_versions *v, uint64_t now_ms)
 {
     return v->record.revision == 0 ||
-           v->record.second < MAX(now_ms / 1000, v->highest >> SECOND_SHIFT);
+           v->record.second < MAX(now_ms / 1000, v->highest >> SHERD_RAFT_SECOND_SHIFT);
 }
 
 uint64_t sherd_raft_versions_next(const struct sherd_raft_versions *v, uint64_t now_ms)
 {
-    return MAX(now_ms / 1000, (v->highest >> SECOND_SHIFT) + 1);
+    return MAX(now_ms / 1000, (v->highest >> SHERD_RAFT_SECOND_SHIFT) + 1);
 }
 
 void sherd_raft_versions_note(struct sherd_raft_versions *v, struct sherd_raft_second record,

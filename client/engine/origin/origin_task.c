@@ -13,6 +13,7 @@ struct origin_task {
     struct sherd_op attempt; /* the caller's operation, made on what is cached; or its results */
     unsigned fetches;
     bool is_lost; /* says the agent, so a miss is not the truth */
+    bool is_withdrawn;
 };
 
 static bool is_read(const struct sherd_op *op)
@@ -68,6 +69,10 @@ static void attempt(struct origin_task *t, bool is_absent)
 {
     struct sherd_admission *admission = t->base.context;
 
+    if (t->is_withdrawn) {
+        finish_bare(t, SHERD_TIMEOUT);
+        return;
+    }
     t->attempt = *t->base.op;
     t->attempt.ns = sherd_key_namespace(t->base.key) + 1U;
     t->attempt.skip_origin = is_absent;
@@ -218,6 +223,14 @@ static void start(struct sherd_task *task)
     }
 }
 
+static void withdraw(struct sherd_task *task)
+{
+    struct origin_task *t = (struct origin_task *)task;
+
+    t->is_withdrawn = true;
+    if (t->attempt.internal) sherd_admission_withdraw(task->context, &t->attempt);
+}
+
 static void fini(struct sherd_task *task)
 {
     struct origin_task *t = (struct origin_task *)task;
@@ -229,8 +242,11 @@ static void fini(struct sherd_task *task)
         sherd_value_fini(&t->attempt.result);
 }
 
-const struct sherd_task_kind sherd_origin_task_kind = {
-    .size = sizeof(struct origin_task), .running_max = 1024, .start = start, .fini = fini};
+const struct sherd_task_kind sherd_origin_task_kind = {.size = sizeof(struct origin_task),
+                                                       .running_max = 1024,
+                                                       .start = start,
+                                                       .withdraw = withdraw,
+                                                       .fini = fini};
 
 bool sherd_origin_is_attempt(const struct sherd_op *op) { return op->done == on_attempt; }
 

@@ -242,5 +242,8 @@ void sherd_raft_queue_withdraw(struct sherd_raft_queue *q, const struct sherd_op
 {
     struct sherd_raft_entry *e = find(q, op);
 
-    if (e && e->list != &q->running) e->task.deadline_us = q->relay->peers->now_us;
+    if (!e) return;
+    /* A call that is under way has its own deadline, and is still answered. */
+    e->task.deadline_us = e->task.exchange.deadline_us = q->relay->peers->now_us;
+    if (e->list == &q->running && q->kind->withdraw) q->kind->withdraw(&e->task);
 }

@@ -79,6 +79,15 @@ static enum sherd_outcome read_answer(const struct sherd_exchange *x, const stru
     return a->kind == SHERD_NACK || a->kind == SHERD_STALE ? SHERD_NO_QUORUM : SHERD_UNCERTAIN;
 }
 
+static int call(struct sherd_exchange *x, struct sherd_origin_request *origin);
+
+static void confirm(struct sherd_exchange *x)
+{
+    struct sherd_origin_request request = {.operation = SHERD_ORIGIN_CONFIRM};
+
+    if (!sherd_relay_may_repeat(x) || call(x, &request) < 0) try_later(x, SHERD_TIMEOUT);
+}
+
 static void on_answer(void *context, const struct sherd_answer *a)
 {
     struct sherd_exchange *x = context;
@@ -87,6 +96,10 @@ static void on_answer(void *context, const struct sherd_answer *a)
     bool was_not_done = outcome == SHERD_NO_QUORUM || outcome == SHERD_NO_NAMESPACE;
     bool is_unknown = outcome == SHERD_UNCERTAIN;
 
+    if (result.origin.needs_confirmation) {
+        confirm(x);
+        return;
+    }
     if (was_not_done || is_unknown) leave_node(x);
     /* Either the node's map is behind, or ours is. */
     if (outcome == SHERD_NO_NAMESPACE) sherd_current_map_ask(x->relay->current, NULL, 0);
@@ -128,23 +141,25 @@ static bool choose_node(struct sherd_relay *relay)
 /* A write gets all the time that is left, because nothing else can be tried after it, and so does
  * a fetch, because an origin may be slow. The node is told of less, so that its word that nothing
  * was done still arrives in time. */
-static int call(struct sherd_exchange *x)
+static int call(struct sherd_exchange *x, struct sherd_origin_request *origin)
 {
     uint32_t wait_ms = sherd_clock_ms_until(x->deadline_us);
     struct sherd_request r = {
-        .kind = x->origin ? SHERD_ORIGIN : SHERD_RAFT, .key = x->key, .shard_frame = -1};
+        .kind = origin ? SHERD_ORIGIN : SHERD_RAFT, .key = x->key, .shard_frame = -1};
     size_t size =
-        x->origin ? sherd_origin_request_bytes(x->origin) : sherd_raft_request_bytes(&x->request);
+        origin ? sherd_origin_request_bytes(origin) : sherd_raft_request_bytes(&x->request);
     uint8_t *body = malloc(size);
     int rc;
 
     if (!body) return -ENOMEM;
-    if (x->origin) {
-        x->origin->timeout_ms = wait_ms - wait_ms / 8;
-        sherd_origin_request_encode(x->origin, body);
+    if (origin) {
+        origin->timeout_ms = wait_ms - wait_ms / 8;
+        origin->sent_ms = x->relay->peers->wall_ms;
+        sherd_origin_request_encode(origin, body);
     } else {
         if (!is_write(x)) wait_ms = MIN(wait_ms, READ_PATIENCE_MS * (x->attempts + 1U));
         x->request.timeout_ms = wait_ms - wait_ms / 4;
+        x->request.sent_ms = x->relay->peers->wall_ms;
         sherd_raft_request_encode(&x->request, body);
         x->node = x->relay->node;
     }
@@ -163,7 +178,7 @@ static void attempt(struct sherd_exchange *x)
         try_later(x, x->failure);
         return;
     }
-    rc = (x->origin ? choose_agent(x) : choose_node(x->relay)) ? call(x) : -ENOTCONN;
+    rc = (x->origin ? choose_agent(x) : choose_node(x->relay)) ? call(x, x->origin) : -ENOTCONN;
     if (rc == -ENOTCONN) leave_node(x);
     if (rc < 0) try_later(x, rc == -ENOMEM ? SHERD_NO_MEMORY : SHERD_NO_QUORUM);
 }

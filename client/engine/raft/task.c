@@ -52,6 +52,7 @@ static void on_read(void *context, const struct sherd_raft_result *r)
 
 static void on_current(void *context, const struct sherd_raft_result *r);
 static void write_over(struct sherd_task *t, const struct sherd_raft_result *found);
+static void write_unread(struct sherd_task *t);
 
 static void read_current(struct sherd_task *t)
 {
@@ -63,10 +64,14 @@ static void on_written(void *context, const struct sherd_raft_result *r)
     struct sherd_task *t = context;
     uint8_t condition = t->exchange.request.condition;
     bool is_unmet = r->outcome == SHERD_CONFLICT || r->outcome == SHERD_NOT_FOUND;
+    bool had_been_late = t->was_late;
 
-    if (is_unmet && sherd_plan_of(t->op->kind).want_value) {
+    t->was_late = r->outcome == SHERD_CLOCK;
+    if (t->was_late || (is_unmet && (had_been_late || sherd_plan_of(t->op->kind).want_value))) {
         if (!sherd_relay_may_repeat(&t->exchange))
             t->done(t, SHERD_TIMEOUT);
+        else if (had_been_late)
+            write_unread(t);
         else if (r->outcome == SHERD_CONFLICT && condition == SHERD_RAFT_IF_REVISION)
             write_over(t, r); /* it has brought the current value */
         else

@@ -3,7 +3,7 @@
  * The nodes offer only reads and conditional writes. What an operation makes of a value is decided
  * here by client/value/compute.h, as for any namespace. An operation that needs the old bytes reads
  * them, writes on the condition that their revision is still current, and otherwise starts over.
- * All others take one request. */
+ * All others take one request, unless that comes late (coord/wire/raft.h). */
 #ifndef SHERD_CLIENT_ENGINE_RAFT_TASK_H
 #define SHERD_CLIENT_ENGINE_RAFT_TASK_H
 
@@ -27,6 +27,7 @@ struct sherd_task {
     struct sherd_op *results;    /* if not NULL, it has the results instead, of any outcome */
     struct sherd_exchange exchange;
     uint8_t *made; /* the attributes and the bytes that are being written */
+    bool was_late; /* so its write is conditional on a read, although the operation is not */
 };
 
 struct sherd_task_kind {
@@ -34,6 +35,7 @@ struct sherd_task_kind {
     size_t running_max;
     bool (*supports)(const struct sherd_op *op); /* NULL: any */
     void (*start)(struct sherd_task *task);
+    void (*withdraw)(struct sherd_task *task); /* what it runs beside its exchange; may be NULL */
     void (*fini)(struct sherd_task *task); /* breaks off what is under way; frees what it holds */
 };
 

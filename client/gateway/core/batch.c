@@ -19,7 +19,6 @@ enum {
     /* Clients' estimates of the cluster's time differ a little, and the kernel's times are coarse.
      */
     CLOCK_SLACK_MS = 20,
-    VERSION_COUNTER_BITS = 16, /* of a version's clock, below the milliseconds */
 };
 
 struct gateway_batch *gateway_batch_new(struct sherd_client *client, struct gateway_job **jobs,
@@ -83,7 +82,7 @@ static uint64_t local_ms(void) { return sherd_clock_now_us() / 1000; }
 /* When a version was made, by this machine's monotonic clock. */
 static uint64_t made_ms(const struct gateway_batch *b, struct sherd_version version)
 {
-    uint64_t sum_ms = (version.clock >> VERSION_COUNTER_BITS) + local_ms();
+    uint64_t sum_ms = sherd_version_ms(version) + local_ms();
     uint64_t cluster_ms = sherd_now_ms(b->client);
 
     return sum_ms > cluster_ms ? sum_ms - cluster_ms : 0;

@@ -20,9 +20,12 @@ typedef void sherd_done_fn(void *context, enum sherd_outcome outcome);
 
 /* Lets a submitted write begin no further attempt, so that it cannot replace a write that begins
  * after this call. The attempt that is under way may still succeed. `done` is called as usual, with
- * TIMEOUT if the write needed another attempt. A write that was already sent to a Raft namespace or
- * to an origin goes on. An operation that has ended is ignored. */
+ * TIMEOUT if the write needed another attempt. An operation that has ended is ignored. */
 SHERD_API void sherd_withdraw(struct sherd_client *c, struct sherd_op *op);
+
+/* The cluster's time at which a version was written, or 0 if it does not say. That of a Raft
+ * namespace is rounded down to the second. */
+SHERD_API uint64_t sherd_version_ms(struct sherd_version version);
 
 /* ---- Namespaces ---- */
 

@@ -4,10 +4,11 @@ import json
 import os
 import pathlib
 import subprocess
+import threading
 
 from rig import (CLUSTER, FAILED, LOST, NOT_FOUND, UNCERTAIN, counter, create, errors, gets,
-                 headers, is_down, is_slow, nodes, on, pool, puts, run, run_part, sherd, until,
-                 values)
+                 headers, held, is_down, is_slow, nodes, on, pool, puts, run, run_part, sherd,
+                 until, values)
 
 
 def status():
@@ -126,6 +127,29 @@ def delivery():
     stop_flushes()
 
 
+def without_space_for_the_later_write():
+    create("small", "through", "--quota", "1M")
+    errors["large"] = 504
+    on("small", "set", "large", "old", code=UNCERTAIN)
+    del errors["large"]
+    on("small", "set", "large", "-", data=os.urandom(2 << 20), code=UNCERTAIN)
+
+
+def unguarded():
+    """The agent dies while the origin has its write, which is carried out after a later one."""
+    without_space_for_the_later_write()
+    create("through", "through", "--tier", "disk")
+    release = held["k"] = threading.Event()
+    first = pool.submit(run, "-n", "through", "set", "k", "old", "--timeout", "5s")
+    until(lambda: not held)
+    nodes("kill", 0, 1, 2)
+    assert first.result().returncode == UNCERTAIN
+    sherd("cluster", "start", "--dir", CLUSTER)
+    on("through", "set", "k", "new")
+    release.set()
+    until(lambda: ("k", b"old") in puts and values["k"] == b"new")
+
+
 def lost():
     """Writes on three of four nodes lose two more shards."""
     create("b", "behind", "--tier", "disk")
@@ -202,4 +226,4 @@ def use_archive(archive, volume):
     assert (archive / "moved").read_text() == "for good"
 
 
-run_part({"delivery": delivery, "lost": lost, "unmounted": unmounted})
+run_part({"delivery": delivery, "unguarded": unguarded, "lost": lost, "unmounted": unmounted})
