@@ -1,7 +1,7 @@
 # The protocol as pure state machines: no socket, clock, thread or allocation. It links nothing, and
 # the test lint.pure keeps it so.
 # OBJECT, not STATIC: libsherd must contain all of it, also what only its users call.
-sherd_sources(sources base map wire replica operation balance ledger membership)
+sherd_sources(sources base map wire replica operation operation/large balance ledger membership)
 add_library(sherd_coord OBJECT ${sources})
 target_include_directories(sherd_coord PUBLIC
   ${PROJECT_SOURCE_DIR}                # "coord/operation/writer.h"

@@ -7,7 +7,7 @@
 #include "client/base/clock.h"
 #include "client/engine/holders.h"
 #include "client/value/compute.h"
-#include "coord/operation/upload_news.h"
+#include "coord/operation/large/upload_news.h"
 
 enum {
     DELETE_MS = 2000, /* for all chunks, and once more for the last one */

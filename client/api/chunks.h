@@ -5,7 +5,7 @@
 #include <sherd/async.h>
 
 #include "client/api/client.h"
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 
 /* An operation on one chunk, with the memory for its key. */
 struct sherd_chunk_op {

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "client/base/clock.h"
-#include "coord/operation/lease.h"
+#include "coord/operation/large/lease.h"
 
 enum {
     RENEW_US = SHERD_LEASE_RENEW_MS * 1000,

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "client/value/compute.h"
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 
 void sherd_probe_fini(struct sherd_probe *p)
 {

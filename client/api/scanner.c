@@ -11,7 +11,7 @@
 #include "client/api/walk.h"
 #include "client/base/clock.h"
 #include "client/engine/maps.h"
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 
 enum {
     HASH_BITS = 44, /* of a position */

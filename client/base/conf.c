@@ -29,7 +29,6 @@ enum {
     INCLUDE_DEPTH_MAX = 8,
     PATH_BYTES_MAX = 4096,
     MOVE_AFTER_MS = 10 * 60 * 1000,
-    CACHE_AFTER_MS = 3000,
 };
 
 struct load {
@@ -739,7 +738,6 @@ static int fill(cfg_t *cfg, struct sherd_conf *out)
     conf.straggler_ms = (uint32_t)cfg_getint(cfg, "straggler_ms");
     conf.vacate_after_ms = (uint32_t)cfg_getint(cfg, "vacate_after_ms");
     conf.move_after_ms = is_set(cfg, "vacate_after_ms") ? conf.vacate_after_ms : MOVE_AFTER_MS;
-    conf.cache_after_ms = is_set(cfg, "vacate_after_ms") ? 0 : CACHE_AFTER_MS;
     conf.self = (int)cfg_getint(cfg, "self");
     conf.is_log_json = strcasecmp(cfg_getstr(cfg, "log_format"), "json") == 0;
     conf.metrics.port = (uint16_t)cfg_getint(cfg, "metrics_port");
@@ -758,7 +756,7 @@ static cfg_t *new_cfg(void)
         CFG_STR("code", "4+2", CFGF_NONE),
         CFG_STR("keeper", "", CFGF_NONE),
         CFG_INT_CB("partitions", SHERD_DEFAULT_PARTITIONS, CFGF_NONE, parse_number),
-        CFG_INT_CB("straggler_ms", 20, CFGF_NONE, parse_milliseconds),
+        CFG_INT_CB("straggler_ms", 200, CFGF_NONE, parse_milliseconds),
         CFG_STR("security", "curve", CFGF_NONE),
         CFG_STR("credential", "", CFGF_NONE),
         CFG_STR("tls_cert_path", "", CFGF_NONE),

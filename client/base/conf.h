@@ -103,9 +103,6 @@ struct sherd_conf {
     /* How long a node is unreachable before its data on disk moves to a spare. This is no option
      * of its own: it equals vacate_after_ms if the file sets that, and 10 minutes otherwise. */
     uint32_t move_after_ms;
-    /* How long a cache waits for a node without which it would be better off. This is no option
-     * either: it is 3 seconds, or 0 (no such rule) if the file sets vacate_after_ms. */
-    uint32_t cache_after_ms;
     enum sherd_conf_log log_level;
     /* The run-time settings that the file or an override gives. The fields above hold the values
      * with which a server starts; server/settings has those that count. */

@@ -22,7 +22,7 @@ static atomic_long left;          /* until the chosen one */
 static atomic_uint_least64_t due; /* 0: not yet; else after the first flush from then on */
 static const _Atomic int64_t *clock_ms;
 static const _Atomic int64_t no_offset;
-static unsigned long damaged_slots;
+static unsigned long damaged_nodes;
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
 static enum step step_of(const char *text, size_t size)
@@ -56,7 +56,7 @@ static void read_environment(void)
     const char *damage = getenv("SHERD_DAMAGE");
     size_t size = step ? strcspn(step, ":") : 0;
 
-    if (damage) damaged_slots = strtoul(damage, NULL, 0);
+    if (damage) damaged_nodes = strtoul(damage, NULL, 0);
     clock_ms = &no_offset;
     if (file) map_clock(file);
     if (!step) return;
@@ -116,8 +116,8 @@ int64_t sherd_hook_clock_ms(void)
     return atomic_load(clock_ms);
 }
 
-bool sherd_hook_damages(uint8_t slot)
+bool sherd_hook_damages(uint16_t node)
 {
     pthread_once(&once, read_environment);
-    return damaged_slots >> slot & 1;
+    return node < 32 && (damaged_nodes >> node & 1);
 }

@@ -13,7 +13,7 @@
  *     abort_sent              the ABORTs have left
  *   SHERD_CLOCK_FILE=FILE   an int64 of milliseconds, mapped and added to the wall clock: whoever
  *                           writes to the file makes the clock jump
- *   SHERD_DAMAGE=MASK       the shards for these slots (bits) leave with a CRC that does not fit */
+ *   SHERD_DAMAGE=MASK       the shards for these nodes (bits) leave with a CRC that does not fit */
 // clang-format on
 #ifndef SHERD_CLIENT_BASE_TEST_HOOKS_H
 #define SHERD_CLIENT_BASE_TEST_HOOKS_H
@@ -38,8 +38,8 @@ void sherd_hook_flushed(uint64_t now_us);
 
 int64_t sherd_hook_clock_ms(void);
 
-/* Whether the shard for this slot is to leave with a wrong CRC. */
-bool sherd_hook_damages(uint8_t slot);
+/* Whether a shard for this node is to leave with a wrong CRC. */
+bool sherd_hook_damages(uint16_t node);
 
 #else
 
@@ -57,9 +57,9 @@ static inline void sherd_hook_flushed(uint64_t now_us) { (void)now_us; }
 
 static inline int64_t sherd_hook_clock_ms(void) { return 0; }
 
-static inline bool sherd_hook_damages(uint8_t slot)
+static inline bool sherd_hook_damages(uint16_t node)
 {
-    (void)slot;
+    (void)node;
     return false;
 }
 

@@ -22,7 +22,7 @@
 
 enum {
     DEFAULT_TIMEOUT_MS = 5000,
-    DEFAULT_STRAGGLER_MS = 20,
+    DEFAULT_STRAGGLER_MS = 200,
     DEFAULT_WINDOW_BYTES = 64 << 20,
     AWAY_US = 20000,    /* longer between two polls, nobody polled */
     TICK_US = 50000,    /* as the peers'; ours only while anything is under way */
@@ -732,9 +732,9 @@ const struct sherd_namespace *sherd_engine_namespace(const struct sherd_engine *
     return e->current.ns;
 }
 
-struct sherd_ecc *sherd_engine_code(const struct sherd_engine *e, const struct sherd_partition *p)
+struct sherd_ecc *sherd_engine_code(const struct sherd_engine *e, const struct sherd_partition *p, uint8_t k)
 {
-    return sherd_codes_of(&e->current.codes, p);
+    return sherd_codes_of(&e->current.codes, p, k);
 }
 
 void sherd_engine_refresh(struct sherd_engine *e) { sherd_current_map_ask(&e->current, NULL, 0); }

@@ -218,9 +218,7 @@ static void add_answer(struct stream *s, struct sherd_listed *out)
             e->has_shard = false;
             e->shard = (struct sherd_bytes){NULL, 0};
         } else if (e->committed) { /* entries ascend: the highest stays */
-            out->shards[s->slot] = e->shard;
-            out->crc[s->slot] = e->crc;
-            out->shard_version[s->slot] = e->version;
+            sherd_listed_take_shard(out, s->slot, e);
         }
     }
     sherd_answers_add(&out->answers, s->slot, s->entries, s->count);

@@ -45,7 +45,25 @@ struct sherd_listed {
                                     asked for and intact; data NULL otherwise */
     uint32_t crc[SHERD_SLOTS_MAX];
     struct sherd_ballot shard_version[SHERD_SLOTS_MAX];
+    uint8_t shard_k[SHERD_SLOTS_MAX];
 };
+
+static inline void sherd_listed_take_shard(struct sherd_listed *listed, uint8_t slot,
+                                           const struct sherd_entry *e)
+{
+    listed->shards[slot] = e->shard;
+    listed->crc[slot] = e->crc;
+    listed->shard_version[slot] = e->version;
+    listed->shard_k[slot] = e->meta.k;
+}
+
+/* Whether the shard of this slot, if there is one, has the version and the code of `seen`. */
+static inline bool sherd_listed_shard_is_of(const struct sherd_listed *listed, uint8_t slot,
+                                            const struct sherd_seen *seen)
+{
+    return sherd_ballot_equal(listed->shard_version[slot], seen->version) &&
+           listed->shard_k[slot] == seen->meta.k;
+}
 
 enum sherd_listing_state {
     SHERD_LISTING_WAIT,   /* pages are on the way: poll the engine */

@@ -54,18 +54,19 @@ int report_forecast_ask(const struct report_health *h, struct report_forecast *f
 
 const char *report_forecast_summary(const struct sherd_whatif_result *r)
 {
-    enum sherd_fate at_once = SHERD_FATE_WORKS, later = SHERD_FATE_WORKS;
+    enum sherd_fate at_once = SHERD_FATE_WORKS;
+    bool pauses = false;
 
     for (size_t i = 0; i < r->namespace_count; i++) {
         at_once = MAX(at_once, r->namespaces[i].at_once);
-        later = MAX(later, r->namespaces[i].later);
+        pauses |= r->namespaces[i].pauses;
     }
+    if (r->is_safe && pauses)
+        return "safe: every namespace would work, but some writes would wait for a few seconds";
     if (r->is_safe) return "safe: every namespace could be read and written throughout";
     if (at_once == SHERD_FATE_LOST) return "not safe: data would be lost";
     if (at_once == SHERD_FATE_UNREADABLE) return "not safe: some reads and writes would fail";
-    return later == SHERD_FATE_WORKS
-               ? "not safe: some writes would fail until the keeper has marked the nodes out"
-               : "not safe: some writes would fail until nodes are back";
+    return "not safe: some writes would fail until nodes are back";
 }
 
 static json_t *json_of_nodes(const bool *nodes)
@@ -86,11 +87,12 @@ json_t *report_forecast_json(const struct report_forecast *f)
         const struct sherd_whatif_ns *ns = &r->namespaces[i];
 
         json_array_append_new(
-            rows, json_pack("{s:s, s:s, s:s, s:i, s:i, s:i, s:I, s:I}", "name", ns->name, "at_once",
-                            fates[ns->at_once], "later", fates[ns->later], "partitions",
-                            ns->partitions, "failing_at_once", ns->failing_at_once, "failing_later",
-                            ns->failing_later, "rebuilt_slots", (json_int_t)ns->rebuilt_slots,
-                            "rebuilt_bytes", (json_int_t)f->rebuilt_bytes[i]));
+            rows,
+            json_pack("{s:s, s:s, s:s, s:i, s:i, s:i, s:I, s:I, s:b}", "name", ns->name, "at_once",
+                      fates[ns->at_once], "later", fates[ns->later], "partitions", ns->partitions,
+                      "failing_at_once", ns->failing_at_once, "failing_later", ns->failing_later,
+                      "rebuilt_slots", (json_int_t)ns->rebuilt_slots, "rebuilt_bytes",
+                      (json_int_t)f->rebuilt_bytes[i], "pauses", ns->pauses));
     }
     return json_pack("{s:b, s:o, s:o, s:b, s:b, s:I, s:o}", "safe", r->is_safe, "nodes",
                      json_of_nodes(f->question.is_chosen), "already_down",

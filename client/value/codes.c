@@ -4,13 +4,14 @@ int sherd_codes_prepare(struct sherd_codes *c, const struct sherd_map *map)
 {
     for (uint16_t i = 0; i < map->namespaces.count; i++) {
         const struct sherd_namespace *ns = &map->namespaces.list[i];
-        struct sherd_ecc **ecc = &c->list[ns->k][ns->m];
-        int rc;
 
-        if (ns->k == 0 || *ecc) continue;
-        rc = sherd_ecc_new(ns->k, ns->m, ecc);
-        if (rc < 0) return rc;
-        sherd_ecc_spare_clock(*ecc);
+        for (unsigned k = 1, n = (unsigned)ns->k + ns->m; k <= ns->k; k++) {
+            struct sherd_ecc **ecc = &c->list[k][n - k];
+            int rc = *ecc ? 0 : sherd_ecc_new(k, n - k, ecc);
+
+            if (rc < 0) return rc;
+            sherd_ecc_spare_clock(*ecc);
+        }
     }
     return 0;
 }

@@ -1,4 +1,5 @@
-/* codes.h - the codecs of the namespaces, one for each code k+m, made when a map first names it. */
+/* codes.h - the codecs of the namespaces, one for each code k+m and for each denser one of as many
+ * shards, made when a map first names it. */
 #ifndef SHERD_CLIENT_VALUE_CODES_H
 #define SHERD_CLIENT_VALUE_CODES_H
 
@@ -15,11 +16,11 @@ struct sherd_codes {
 int sherd_codes_prepare(struct sherd_codes *c, const struct sherd_map *map);
 void sherd_codes_fini(struct sherd_codes *c);
 
-/* That of a partition of a map that was prepared for. */
+/* That with `k` data shards, for a partition of a map that was prepared for. */
 static inline struct sherd_ecc *sherd_codes_of(const struct sherd_codes *c,
-                                               const struct sherd_partition *p)
+                                               const struct sherd_partition *p, uint8_t k)
 {
-    return c->list[p->k][p->m];
+    return c->list[k][sherd_partition_slots(p) - k];
 }
 
 #endif

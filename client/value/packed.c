@@ -33,15 +33,15 @@ int sherd_pack(struct sherd_bytes value, uint8_t **out, size_t *size)
     return 1;
 }
 
-int sherd_unpack(struct sherd_bytes packed, const struct sherd_meta *meta, void *value)
+int sherd_unpack(const void *packed, size_t *size, const struct sherd_meta *meta, void *value)
 {
-    struct sherd_bytes_reader in = sherd_bytes_read(packed);
-    uint32_t size = sherd_bytes_take_u32(&in);
-    struct sherd_bytes block = sherd_bytes_take(&in, size);
+    struct sherd_bytes_reader in = sherd_bytes_read((struct sherd_bytes){packed, *size});
+    struct sherd_bytes block = sherd_bytes_take(&in, sherd_bytes_take_u32(&in));
     int coded_size = (int)sherd_meta_coded_size(meta);
 
-    if (in.broken || size == 0 ||
-        LZ4_decompress_safe(block.data, value, (int)size, coded_size) != coded_size)
+    if (in.broken || block.size == 0 ||
+        LZ4_decompress_safe(block.data, value, (int)block.size, coded_size) != coded_size)
         return -EBADMSG;
+    *size = HEAD_BYTES + block.size;
     return sherd_coded_is_intact(meta, value) ? 0 : -EBADMSG;
 }

@@ -43,11 +43,10 @@ bool sherd_piece_is_intact(const struct sherd_entry *entry, unsigned k)
            sherd_crc32c(entry->shard.data, entry->shard.size) == entry->crc;
 }
 
-static const struct sherd_piece *find(const struct sherd_pieces *p, uint8_t slot,
-                                      struct sherd_ballot version)
+static const struct sherd_piece *find(const struct sherd_pieces *p, uint8_t slot, const struct sherd_entry *entry)
 {
     for (size_t i = 0; i < p->count; i++)
-        if (p->list[i].slot == slot && sherd_ballot_equal(p->list[i].version, version))
+        if (p->list[i].slot == slot && sherd_piece_is_of(&p->list[i], entry->version, &entry->meta))
             return &p->list[i];
     return NULL;
 }
@@ -95,13 +94,14 @@ int sherd_pieces_add(struct sherd_pieces *p, uint8_t slot, const struct sherd_en
     struct sherd_piece *piece;
     int rc = 0;
 
-    if (find(p, slot, entry->version)) return 0;
+    if (find(p, slot, entry)) return 0;
     if (p->count == SHERD_PIECES_MAX) return -ENOMEM;
     if (p->count == p->capacity) rc = grow_list(p);
     if (rc < 0) return rc;
     piece = &p->list[p->count];
     piece->version = entry->version;
     piece->slot = slot;
+    piece->k = entry->meta.k;
     piece->has_frame = frame != NULL;
     piece->size = entry->shard.size;
     piece->offset = p->copies_size;
@@ -126,13 +126,13 @@ static const void *bytes_of(const struct sherd_pieces *p, struct sherd_piece *pi
 
 /* Those of this version and size, by slot. */
 static void gather(struct sherd_pieces *p, const struct sherd_ecc *ecc, struct sherd_ballot version,
-                   size_t size, const void *shards[SHERD_SLOTS_MAX])
+const struct sherd_meta *meta, size_t size, const void *shards[SHERD_SLOTS_MAX])
 {
     unsigned n = sherd_ecc_k(ecc) + sherd_ecc_m(ecc);
 
     for (size_t i = 0; i < p->count; i++) {
         struct sherd_piece *piece = &p->list[i];
-        if (piece->slot < n && piece->size == size && sherd_ballot_equal(piece->version, version))
+        if (piece->slot < n && piece->size == size && sherd_piece_is_of(piece, version, meta))
             shards[piece->slot] = bytes_of(p, piece);
     }
 }
@@ -149,7 +149,7 @@ static int join_packed(struct sherd_ecc *ecc, const void *const shards[], size_t
     if (!out->packed) return -ENOMEM;
     rc = sherd_ecc_join(ecc, shards, out->packed_size, out->packed);
     if (rc < 0) return rc;
-    return sherd_unpack((struct sherd_bytes){out->packed, out->packed_size}, meta, out->value);
+    return sherd_unpack(out->packed, &out->packed_size, meta, out->value);
 }
 
 int sherd_shards_join(struct sherd_ecc *ecc, const void *const shards[], size_t size,
@@ -183,10 +183,10 @@ static int join_without_one(struct sherd_ecc *ecc, const void *shards[], size_t 
 }
 
 /* Of the first piece of this version that has not the size `other`; 0: there is none. */
-static size_t size_at_hand(const struct sherd_pieces *p, struct sherd_ballot version, size_t other)
+static size_t size_at_hand(const struct sherd_pieces *p, struct sherd_ballot version, const struct sherd_meta *meta, size_t other)
 {
     for (size_t i = 0; i < p->count; i++)
-        if (sherd_ballot_equal(p->list[i].version, version) && p->list[i].size != other)
+        if (sherd_piece_is_of(&p->list[i], version, meta) && p->list[i].size != other)
             return p->list[i].size;
     return 0;
 }
@@ -198,7 +198,7 @@ static int join_of_size(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sh
     int rc;
 
     out->left_out = 0;
-    gather(p, ecc, version, size, shards);
+    gather(p, ecc, version, meta, size, shards);
     rc = sherd_shards_join(ecc, shards, size, meta, out);
     return rc == -EBADMSG ? join_without_one(ecc, shards, size, meta, out) : rc;
 }
@@ -211,10 +211,10 @@ int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sher
 
     if (!(meta->flags & SHERD_META_PACKED)) return join_of_size(p, ecc, version, size, meta, out);
     /* Only its pieces tell their size, and the first may be the one that is wrong. */
-    size = size_at_hand(p, version, 0);
+    size = size_at_hand(p, version, meta, 0);
     rc = join_of_size(p, ecc, version, size, meta, out);
     if (rc == 0 || rc == -ENOMEM) return rc;
-    second_rc = join_of_size(p, ecc, version, size_at_hand(p, version, size), meta, out);
+    second_rc = join_of_size(p, ecc, version, size_at_hand(p, version, meta, size), meta, out);
     return second_rc == -ENODATA ? rc : second_rc;
 }
 

@@ -1,7 +1,7 @@
 /* pieces.h - the bytes of one operation: shards that came in, shards that go out, values between.
  * The client's bridge to ecc/.
  *
- * struct sherd_pieces keeps received shards by (slot, version): small ones are copied, of others
+ * struct sherd_pieces keeps received shards by slot, version and code: small ones are copied, of others
  * the frame that they came in. struct sherd_shards is one value cut into shards.
  * Both keep small buffers from one operation to the next. */
 #ifndef SHERD_CLIENT_VALUE_PIECES_H
@@ -18,7 +18,7 @@ enum { SHERD_PIECES_MAX = SHERD_SLOTS_MAX * SHERD_ENTRIES_MAX };
 struct sherd_pieces {
     struct sherd_piece {
         struct sherd_ballot version;
-        uint8_t slot;
+        uint8_t slot, k; /* as in its meta */
         bool has_frame;
         size_t size;
         size_t offset;    /* of the copy in `copies`, without a frame */
@@ -33,10 +33,10 @@ struct sherd_pieces {
 void sherd_pieces_reset(struct sherd_pieces *p);
 void sherd_pieces_fini(struct sherd_pieces *p);
 
-/* Whether shards of this size can be those of a value. */
+/* Whether shards of this size can be those of a value, in a partition whose code has `k`. */
 static inline bool sherd_shard_fits(const struct sherd_meta *meta, unsigned k, size_t size)
 {
-    size_t whole = sherd_ecc_shard_size(k, sherd_meta_coded_size(meta));
+    size_t whole = sherd_ecc_shard_size(sherd_meta_k(meta, (uint8_t)k), sherd_meta_coded_size(meta));
 
     return (meta->flags & SHERD_META_PACKED) ? size > 0 && size <= whole : size == whole;
 }
@@ -45,7 +45,7 @@ static inline bool sherd_shard_fits(const struct sherd_meta *meta, unsigned k, s
 bool sherd_piece_is_intact(const struct sherd_entry *entry, unsigned k);
 
 /* Keeps the entry's shard; moves from *frame, which has it, when that is not NULL. A piece of the
- * same slot and version stays as it is. 0, or -ENOMEM: also when there are more than honest nodes
+ * same slot, version and code stays as it is. 0, or -ENOMEM: also when there are more than honest nodes
  * send. */
 int sherd_pieces_add(struct sherd_pieces *p, uint8_t slot, const struct sherd_entry *entry,
                      zmq_msg_t *frame);
@@ -53,12 +53,18 @@ int sherd_pieces_add(struct sherd_pieces *p, uint8_t slot, const struct sherd_en
 /* A value that is put together. */
 struct sherd_joined {
     uint8_t *value; /* the caller gives room for sherd_meta_coded_size() bytes */
-    /* What a PACKED value's shards were cut from, and at most k - 1 bytes more. NULL at first;
+    /* What a PACKED value's shards were cut from. NULL at first;
      * the caller frees it, also after an error. */
     uint8_t *packed;
     size_t packed_size;
     uint32_t left_out; /* sherd_pieces_join: the slot (a bit) whose piece was wrong; 0: none */
 };
+
+static inline bool sherd_piece_is_of(const struct sherd_piece *piece, struct sherd_ballot version,
+                                     const struct sherd_meta *meta)
+{
+    return piece->k == meta->k && sherd_ballot_equal(piece->version, version);
+}
 
 /* Makes the value from the lowest k of `shards` (by slot; NULL: not at hand), of `size` bytes each,
  * and compares its checksum. -ENODATA: fewer than k; -ENOMEM; -EBADMSG: the checksum is wrong. */

@@ -5,41 +5,60 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Quorums over the n voters of one epoch of a partition with code k+m; k <= n <= k + m. */
+/* Quorums over the n voters of one epoch of a partition with code k+m; k <= n <= k + m.
+ *
+ * A write names its members, which are at least q of the voters, and is complete when all of them
+ * hold it. So one member that lacks it proves it incomplete, and whichever m are lost, the others
+ * can decode it. */
 struct sherd_quorum {
     uint8_t n, k;
-    uint8_t q; /* write quorum: two of them share at least k nodes */
-    uint8_t r; /* read quorum: meets every write quorum, and holds k shards */
-    uint8_t f; /* ACKs that a PREPARE with `expect` needs: nobody promised anything before it */
+    uint8_t q;       /* write quorum: it has a node left after any m losses, if the voters have */
+    uint8_t r;       /* read quorum: meets every write, and holds k shards */
+    uint8_t f;       /* members that a PREPARE with `expect` needs: no promises came before it */
+    uint8_t lenient; /* voters that complete a LENIENT write: two such sets share k nodes */
 };
 
-static inline struct sherd_quorum sherd_quorum_of(uint8_t n, uint8_t k)
+static inline uint8_t sherd_quorum_clamp(int size, uint8_t least, uint8_t most)
 {
-    uint8_t q = (uint8_t)((n + k + 1) / 2);
-    uint8_t rest = (uint8_t)(n - q);
-    uint8_t r = (uint8_t)(rest + 1 > k ? rest + 1 : k);
-    uint8_t f = (uint8_t)(2 * rest + 1 > q ? 2 * rest + 1 : q);
+    return size < least ? least : size > most ? most : (uint8_t)size;
+}
 
-    return (struct sherd_quorum){n, k, q, r, f};
+static inline struct sherd_quorum sherd_quorum_of(uint8_t n, uint8_t k, uint8_t m)
+{
+    uint8_t q = sherd_quorum_clamp(m + 1, k, n), lenient = (uint8_t)((n + k + 1) / 2);
+
+    return (struct sherd_quorum){.n = n,
+                                 .k = k,
+                                 .q = q,
+                                 .r = sherd_quorum_clamp(n - lenient + 1, k, n),
+                                 .f = sherd_quorum_clamp(n - q + m + 1, q, n),
+                                 .lenient = lenient};
+}
+
+/* The data shards of a write with so many members: it survives m losses, or all but one. */
+static inline uint8_t sherd_quorum_k_for(uint8_t members, uint8_t m)
+{
+    return members > m ? (uint8_t)(members - m) : 1;
+}
+
+/* Whether `ack = quorum` can spare a write the wait for some voter. */
+static inline bool sherd_quorum_allows_lenient(struct sherd_quorum quorum)
+{
+    return quorum.lenient > quorum.q && quorum.lenient < quorum.n;
 }
 
 /* How many voters may lose their state, and every write that was acknowledged can still be judged
- * and read (PROTOCOL 9.2). */
+ * and read, even a LENIENT one (PROTOCOL 9.2). */
 static inline int sherd_quorum_losses(struct sherd_quorum quorum)
 {
-    int plain = quorum.q - quorum.k, conditional = quorum.f + quorum.q - quorum.n - 1;
-
-    return plain < conditional ? plain : conditional;
+    return (sherd_quorum_allows_lenient(quorum) ? quorum.lenient : quorum.n) - quorum.k;
 }
 
-/* How many voters must hold a write of a transaction, so that those who lack it are no write quorum
- * of a later epoch (PROTOCOL 6.1). `holders` counts the learners too, who may all lack it. That is
- * q unless m > q; it is more than n where too many are learning. */
-static inline uint8_t sherd_quorum_of_lock(struct sherd_quorum quorum, uint8_t holders)
+/* Whether the keeper may end an epoch while enough of its voters for a read have not sealed the
+ * next. Those must then stop answering reads by themselves (PROTOCOL 7.3). */
+static inline bool sherd_quorum_needs_lease(struct sherd_quorum quorum, unsigned cluster_nodes)
 {
-    uint8_t lock = (uint8_t)((holders + quorum.q - quorum.k + 1) / 2);
-
-    return lock > quorum.q ? lock : quorum.q;
+    return quorum.r < quorum.q && cluster_nodes > 2U * quorum.r;
 }
 
 /* Sets of slots: bit i is slot i. */
@@ -51,6 +70,16 @@ static inline uint8_t sherd_slots_count(uint32_t slots)
 static inline bool sherd_slots_has(uint32_t slots, uint8_t slot) { return slots >> slot & 1; }
 
 static inline uint32_t sherd_slot(uint8_t slot) { return UINT32_C(1) << slot; }
+
+/* Whether a write may go on without these voters, which are full. A denser code takes more space,
+ * so a new value does without few. What may use the reserve frees space, or decides. */
+static inline bool sherd_quorum_spares_full(struct sherd_quorum quorum, uint32_t full,
+                                            bool from_reserve)
+{
+    int others = quorum.n - sherd_slots_count(full);
+
+    return others >= quorum.q && (from_reserve || others >= quorum.lenient);
+}
 
 /* The lowest slot of a set that is not empty. */
 static inline uint8_t sherd_slots_first(uint32_t slots) { return (uint8_t)__builtin_ctz(slots); }

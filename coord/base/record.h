@@ -11,10 +11,11 @@
 
 enum sherd_meta_flags {
     SHERD_META_TOMBSTONE = 1,   /* the key has no value: no shards, one copy is enough */
-    SHERD_META_CONDITIONAL = 2, /* PREPAREd with `expect`: counts against f, not q */
-    SHERD_META_LOST = 4, /* a value stood here and cannot be rebuilt: no shards, as a tombstone */
-    SHERD_META_RUN = 8,  /* stands for others of its version below it, which the node may have held:
-                            see  choose.h */
+    SHERD_META_CONDITIONAL = 2, /* PREPAREd with `expect`: no promises came before it */
+    SHERD_META_LOST = 4, /* a value stood here and cannot be rebuilt: no shards, as a tombstone.
+ `checksum` is that value's, if it is known which one is lost */
+    SHERD_META_WHOLE = 8, /* a proposal whose every shard is the whole value. It stands for the
+                             undecided entries below it, which its holder has dropped (choose.h) */
     SHERD_META_PACKED =
         32, /* its shards are of a smaller form of the value: client/value/packed.h */
     SHERD_META_LARGE = 16, /* the value is in chunks, which have keys of their own; shards here
@@ -23,6 +24,7 @@ enum sherd_meta_flags {
     SHERD_META_PROVISIONAL = 64, /* written by a transaction: before its COMMIT it counts for
                                     nothing but that transaction's decision (PROTOCOL 6) */
     SHERD_META_EVICTED = 128,    /* of a tombstone: a cache made room; for who watches */
+    SHERD_META_LENIENT = 256, /* complete without all of its members (quorum.h) */
 };
 
 /* What is known of a value beside its bytes; the same on every holder. */
@@ -32,9 +34,30 @@ struct sherd_meta {
     uint64_t uploader;   /* of a LARGE value that was given a new expiry: the client that its chunks
                             name. 0: they name the client of its version */
     uint32_t size;       /* bytes of the whole value, without its attributes */
+    uint32_t left_out;   /* the voters of its ballot's epoch that are not its members */
     uint16_t attributes_size;
-    uint8_t flags; /* enum sherd_meta_flags */
+    uint16_t flags; /* enum sherd_meta_flags */
+    uint8_t k;      /* its data shards, if it is dense: they are fewer than its namespace's; or 0 */
 };
+
+/* Its data shards, in a partition whose code has `k`. All slots beyond them have parity. */
+static inline uint8_t sherd_meta_k(const struct sherd_meta *m, uint8_t k)
+{
+    return m->k != 0 && m->k < k ? m->k : k;
+}
+
+/* Takes off what belongs to one attempt to write the value, and not to the value. */
+static inline void sherd_meta_strip_attempt(struct sherd_meta *m)
+{
+    m->flags &= (uint16_t)~(SHERD_META_CONDITIONAL | SHERD_META_WHOLE | SHERD_META_PROVISIONAL | SHERD_META_LENIENT);
+    m->left_out = m->k = 0;
+}
+
+/* For an entry as older formats stored it. They gave the bit of WHOLE a meaning that has lapsed. */
+static inline void sherd_meta_make_lenient(struct sherd_meta *m)
+{
+    m->flags = (uint16_t)((m->flags & ~SHERD_META_WHOLE) | SHERD_META_LENIENT);
+}
 
 /* The bytes that are cut into shards, before any compression: the value, then its attributes. A
  * LARGE value has only its attributes here, followed by their XXH3_64, since `checksum` is taken.
@@ -94,19 +117,19 @@ static inline const struct sherd_entry *sherd_record_newest_committed(const stru
     return NULL;
 }
 
-/* Whether a higher RUN of that version stands for this ballot (choose.h). Not for the first, which
- * may be conditional; nor for one of another epoch, whose quorums are not the same. */
-static inline bool sherd_may_be_within_run(struct sherd_ballot ballot, struct sherd_ballot version,
-                                           uint32_t epoch_of_run)
-{
-    return ballot.epoch == epoch_of_run && !sherd_ballot_equal(ballot, version);
-}
-
 /* Whether it never has shards: then a single copy says all there is to know. */
 static inline bool sherd_meta_is_bare(const struct sherd_meta *m)
 {
     return (m->flags & (SHERD_META_TOMBSTONE | SHERD_META_LOST)) != 0 ||
            ((m->flags & SHERD_META_LARGE) != 0 && m->attributes_size == 0);
+}
+
+/* Whether `m` is of the value whose loss `marker` records. What is left of its shards stays below
+ * the marker, in case the rest comes back (PROTOCOL 7.8). */
+static inline bool sherd_meta_is_remnant(const struct sherd_meta *m, const struct sherd_meta *marker)
+{
+    return (marker->flags & SHERD_META_LOST) && marker->checksum != 0 &&
+           m->checksum == marker->checksum && !sherd_meta_is_bare(m);
 }
 
 /* Whether it waits for the decision of the transaction that wrote it. */
@@ -118,7 +141,7 @@ static inline bool sherd_entry_is_provisional(const struct sherd_entry *e)
 /* For a value that has expired. */
 static inline void sherd_meta_make_tombstone(struct sherd_meta *m)
 {
-    m->flags = (uint8_t)((m->flags & ~SHERD_META_LOST) | SHERD_META_TOMBSTONE);
+    m->flags = (uint16_t)((m->flags & ~SHERD_META_LOST) | SHERD_META_TOMBSTONE);
 }
 
 static inline bool sherd_meta_is_expired(const struct sherd_meta *m, uint64_t wall_ms)

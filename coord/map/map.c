@@ -24,6 +24,15 @@ void sherd_map_begin(struct sherd_map *map, uint8_t k, uint8_t m, uint16_t parti
     }
 }
 
+unsigned sherd_map_count_nodes(const struct sherd_map *map)
+{
+    unsigned count = 0;
+
+    for (uint16_t i = 0; i < map->node_count; i++)
+        count += sherd_map_counts_node(map, i);
+    return count;
+}
+
 /* Whether somebody votes who did not in the oldest open epoch, or not with this memory. */
 static bool has_admitted(const struct sherd_partition *p)
 {
@@ -38,7 +47,7 @@ static bool has_admitted(const struct sherd_partition *p)
  * for them where it lets the partition bear more losses. */
 bool sherd_partition_needs_scan(const struct sherd_partition *p)
 {
-    bool takes_more_than_k = sherd_quorum_of(sherd_partition_slots(p), p->k).r > p->k;
+    bool takes_more_than_k = sherd_quorum_of(sherd_partition_slots(p), p->k, p->m).r > p->k;
 
     return p->open_count > 1 && (p->learners == 0 || takes_more_than_k || has_admitted(p));
 }

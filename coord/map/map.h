@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "coord/base/quorum.h"
+#include "coord/base/record.h"
 #include "coord/map/namespace.h"
 #include "coord/map/pool.h"
 #include "coord/map/settings.h"
@@ -116,6 +117,21 @@ static inline void sherd_map_copy(struct sherd_map *to, const struct sherd_map *
     memcpy(to->partitions, from->partitions, from->partition_count * sizeof(from->partitions[0]));
 }
 
+static inline bool sherd_map_has_node(const struct sherd_map *map, uint16_t node)
+{
+    return node < map->node_count && map->nodes[node].state != SHERD_NODE_REMOVED;
+}
+
+/* Whether the node counts for majorities. One that was added counts once it has started. */
+static inline bool sherd_map_counts_node(const struct sherd_map *map, uint16_t node)
+{
+    return sherd_map_has_node(map, node) &&
+           (map->version == 0 || map->nodes[node].incarnation != 0);
+}
+
+/* How many nodes count. */
+unsigned sherd_map_count_nodes(const struct sherd_map *map);
+
 /* The value of a shared setting, on which all servers and clients with this map agree. `map` may
  * be NULL. */
 static inline uint64_t sherd_map_setting(const struct sherd_map *map, enum sherd_setting_id id)
@@ -164,13 +180,39 @@ static inline uint32_t sherd_partition_holders(const struct sherd_partition *p)
 
 static inline struct sherd_quorum sherd_partition_quorum(const struct sherd_partition *p)
 {
-    return sherd_quorum_of(sherd_slots_count(p->voters), p->k);
+    return sherd_quorum_of(sherd_slots_count(p->voters), p->k, p->m);
+}
+
+static inline struct sherd_quorum sherd_epoch_quorum(const struct sherd_partition *p,
+                                                     const struct sherd_epoch *x)
+{
+    return sherd_quorum_of(sherd_slots_count(x->voters), p->k, p->m);
+}
+
+/* Whether its learners count toward `min_shards`. A single voter has nobody else for a copy. */
+static inline bool sherd_partition_has_stand_ins(const struct sherd_partition *p)
+{
+    return sherd_slots_count(p->voters) == 1;
+}
+
+/* The slots that count toward `min_shards`. */
+static inline uint32_t sherd_partition_counted(const struct sherd_partition *p)
+{
+    return sherd_partition_has_stand_ins(p) ? sherd_partition_holders(p) : p->voters;
 }
 
 /* Slots that the partition has, held or vacant. */
 static inline uint8_t sherd_partition_slots(const struct sherd_partition *p)
 {
     return (uint8_t)(p->k + p->m);
+}
+
+/* Whether the value is dense, and the partition has all the voters that its own code needs. */
+static inline bool sherd_partition_can_recode(const struct sherd_partition *p,
+                                              const struct sherd_meta *meta, uint64_t wall_ms)
+{
+    return meta->k != 0 && !sherd_meta_is_empty(meta, wall_ms) &&
+           p->voters == sherd_slots_below(sherd_partition_slots(p));
 }
 
 /* The index of a key's partition. SHERD_NO_PARTITION: this map does not have its namespace. */

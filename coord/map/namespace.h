@@ -125,12 +125,12 @@ static inline bool sherd_namespace_is_expendable(const struct sherd_namespace *n
     return ns->kind == SHERD_CACHE && !sherd_namespace_has_journal(ns);
 }
 
-/* How many voters must hold a new write before it is acknowledged. By default a store with two or
- * more parity shards needs k + 1, so that the next failure does not lose the value. */
+/* How many nodes must hold a new write before it is acknowledged. By default a store with parity
+ * needs at least two, so that the next failure does not lose the value. */
 static inline uint8_t sherd_namespace_min_shards(const struct sherd_namespace *ns)
 {
     if (ns->min_shards != 0) return ns->min_shards;
-    return (uint8_t)(ns->k + (!sherd_namespace_is_expendable(ns) && ns->m >= 2));
+    return ns->k == 1 && ns->m != 0 && !sherd_namespace_is_expendable(ns) ? 2 : ns->k;
 }
 
 /* Whether `min_shards` is 0, or a number that the code of `ns` can satisfy. */

@@ -123,7 +123,7 @@ void sherd_placement_add_holders(const struct sherd_map *map, bool *nodes)
 
 uint32_t sherd_placement_crowded(const struct sherd_node *nodes, const struct sherd_partition *p)
 {
-    struct sherd_quorum quorum = sherd_quorum_of(sherd_partition_slots(p), p->k);
+    struct sherd_quorum quorum = sherd_quorum_of(sherd_partition_slots(p), p->k, p->m);
     uint16_t held[SHERD_SLOTS_MAX];
     uint32_t crowded = 0;
 

@@ -1,7 +1,6 @@
 #include "coord/map/retained.h"
 
-/* Every slot has a voter other than `node`, and a scan has given each of them every value. */
-static bool is_protected_without(const struct sherd_partition *p, uint16_t node)
+bool sherd_retained_is_surplus(const struct sherd_partition *p, uint16_t node)
 {
     return sherd_partition_is_clean(p) && !p->salvage &&
            p->voters == sherd_slots_below(sherd_partition_slots(p)) &&
@@ -12,7 +11,7 @@ bool sherd_retained_is_kept(const struct sherd_partition *p, uint16_t node, uint
                             int slot)
 {
     if (retained == 0) return false;
-    if (slot < 0) return !is_protected_without(p, node);
+    if (slot < 0) return (retained & SHERD_RETAINED_WHOLE) || !sherd_retained_is_surplus(p, node);
     /* A voter with a new incarnation begins a partition anew, after its loss was accepted. */
     return sherd_slots_has(p->learners, (uint8_t)slot) &&
            sherd_retained_is_of_slot(retained, (uint8_t)slot);

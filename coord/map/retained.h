@@ -1,8 +1,8 @@
 /* retained.h - shards that a node keeps after it has lost its slot. Pure.
  *
  * A node that is marked out and returns with its store does not erase it. It retains the records of
- * a partition until the partition is fully protected without them, and gets its slot back as a
- * learner if no voter holds that slot.
+ * a partition, and gets its slot back as a learner if no voter holds that slot. Once the partition
+ * is fully protected without them, it offers its shards of lost values, and then drops them all.
  *
  * The retained records decide nothing, because the voters may have deleted a key and collected its
  * tombstone in the meantime. Two rules ensure that. sherd_choose() ignores a ballot of an older
@@ -26,6 +26,11 @@ static inline uint8_t sherd_retained_of(uint8_t slot, bool is_whole)
     return (uint8_t)((slot + 1) | (is_whole ? SHERD_RETAINED_WHOLE : 0));
 }
 
+static inline uint8_t sherd_retained_slot(uint8_t retained)
+{
+    return (uint8_t)((retained & ~SHERD_RETAINED_WHOLE) - 1);
+}
+
 static inline bool sherd_retained_is_of_slot(uint8_t retained, uint8_t slot)
 {
     return (retained & ~SHERD_RETAINED_WHOLE) == slot + 1;
@@ -35,5 +40,9 @@ static inline bool sherd_retained_is_of_slot(uint8_t retained, uint8_t slot)
  * `slot` with a new incarnation, or no slot (-1). */
 bool sherd_retained_is_kept(const struct sherd_partition *p, uint16_t node, uint8_t retained,
                             int slot);
+
+/* Whether every slot has a voter other than `node`, and a scan has given each of them every value.
+ */
+bool sherd_retained_is_surplus(const struct sherd_partition *p, uint16_t node);
 
 #endif

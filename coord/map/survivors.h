@@ -24,7 +24,7 @@ static inline bool sherd_partition_is_traceable(const struct sherd_partition *p,
                                                 uint32_t slots)
 {
     for (const struct sherd_epoch *x = p->open; x < p->open + epochs; x++) {
-        struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
+        struct sherd_quorum quorum = sherd_epoch_quorum(p, x);
         if (sherd_epoch_survivors(p, x, slots) < quorum.n - quorum.q + 1) return false;
     }
     return true;

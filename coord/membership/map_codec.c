@@ -707,6 +707,7 @@ enum {
     REPORT_SEALING = 8,
     REPORT_IN_MEMORY = 16,
     REPORT_SERVING = 32,
+    REPORT_UNCONFIRMED = 64,
 };
 
 size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t capacity)
@@ -732,7 +733,7 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
         (uint8_t)((r->refuses ? REPORT_REFUSES : 0) | (r->is_full ? REPORT_FULL : 0) |
                   (r->is_store_lost ? REPORT_STORE_LOST : 0) |
                   (r->is_sealing ? REPORT_SEALING : 0) | (r->is_in_memory ? REPORT_IN_MEMORY : 0) |
-                  (r->is_serving ? REPORT_SERVING : 0));
+                  (r->is_serving ? REPORT_SERVING : 0) | (r->is_unconfirmed ? REPORT_UNCONFIRMED : 0));
     at = sherd_bytes_put_u8(at, r->pressed_tiers);
     at = sherd_bytes_put_u8(at, r->strain.busy_percent);
     at = sherd_bytes_put_u8(at, r->strain.full_percent);
@@ -777,7 +778,8 @@ int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
     out->is_sealing = (flags & REPORT_SEALING) != 0;
     out->is_in_memory = (flags & REPORT_IN_MEMORY) != 0;
     out->is_serving = (flags & REPORT_SERVING) != 0;
-    sherd_bytes_require(&b, flags < 2 * REPORT_SERVING);
+    out->is_unconfirmed = (flags & REPORT_UNCONFIRMED) != 0;
+    sherd_bytes_require(&b, flags < 2 * REPORT_UNCONFIRMED);
     out->pressed_tiers = sherd_bytes_take_u8(&b);
     sherd_bytes_require(&b, out->pressed_tiers >> (SHERD_TIER_MEMORY + 1) == 0);
     out->strain.busy_percent = sherd_bytes_take_u8(&b);

@@ -172,6 +172,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     if (!r->refuses) member->refuses_ms = 0;
     member->is_full = r->is_full;
     member->is_serving = r->is_serving;
+    member->is_unconfirmed = r->is_unconfirmed;
     member->pressed_tiers = r->pressed_tiers;
     member->configured = r->configured;
     member->strain = r->strain;
@@ -180,6 +181,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     if (!r->is_full) member->full_ms = 0;
     if (r->map_version > member->map_version || r->map_version == m->map->version)
         member->behind_ms = 0; /* it can seal */
+    if (r->map_version != member->map_version) member->sealed_ms = now_ms;
     member->map_version = r->map_version;
     if (r->live > m->live_heard && r->live <= r->map_version) m->live_heard = r->live;
     memcpy(member->rebuilt, r->rebuilt, sizeof(member->rebuilt));

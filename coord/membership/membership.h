@@ -34,6 +34,7 @@ enum {
     SHERD_READABLE_MS = 500, /* so long a map waits for its write quorum, before r seals will do */
     SHERD_BATCH_MS = 5000, /* what is done in part, of learners and scans, shares a map this often:
                               each new epoch stops its partitions for some ms */
+    SHERD_NEEDED_AFTER_MS = 2000, /* the product's needed_after_ms */
     SHERD_URGENT_MS = 500, /* ... or this often, where nobody can write without it */
     SHERD_SEAL_MS = 5000,  /* ... but not before, while the last map is not live: maps that follow
                               one another faster than nodes can seal them would never be */
@@ -57,6 +58,7 @@ struct sherd_report {
     bool refuses;    /* its store takes no changes now: it answers reads, and can seal nothing */
     bool is_sealing; /* it has been given a newer map, and may yet seal that */
     bool is_serving; /* clients are reading or writing */
+    bool is_unconfirmed; /* its store may be an old copy (PROTOCOL 7.13) */
     bool is_full;    /* lately it had no room for a shard that it is to hold */
     uint8_t pressed_tiers; /* bits by enum sherd_tier: tombstones take space that caches need */
     struct sherd_strain strain;
@@ -97,12 +99,14 @@ struct sherd_member {
     uint64_t incarnation; /* as last reported; 0: never heard */
     uint64_t endpoint;    /* likewise, as a hash; before that, as recalled */
     uint64_t map_version; /* sealed */
+    uint64_t sealed_ms;   /* when the keeper first heard that */
     bool has_disk;        /* as last reported */
     uint64_t mount;       /* likewise */
     bool is_sealing;      /* likewise */
     bool refuses;         /* likewise ... */
     uint64_t refuses_ms;  /* ... for so long */
     bool is_serving;      /* as last reported */
+    bool is_unconfirmed;  /* likewise */
     bool is_full;         /* likewise */
     uint64_t full_ms;
     uint8_t pressed_tiers;            /* as last reported */
@@ -159,8 +163,8 @@ struct sherd_namespace_change {
 struct sherd_membership_config {
     uint32_t vacate_after_ms; /* 30000: PROTOCOL 7.7, and member.silent_ms */
     uint32_t move_after_ms;   /* a node with a disk keeps its slots so long, if writes can go on */
-    uint32_t cache_after_ms;  /* a cache that suffers from a node's absence waits only so long; more
-                                 than SHERD_ALIVE_MS. 0: caches wait like stores */
+    uint32_t needed_after_ms;  /* a partition that suffers from a node's absence waits only so long;
+                                 more than SHERD_ALIVE_MS. 0: it waits for vacate_after_ms */
     bool init;                /* no map yet, and told to make the first one */
     bool provisional;         /* the file is lost: the map, if any, is a node's (takeover.h) */
     bool republish;           /* the owner changed nodes[] of the map it gave (more nodes, other

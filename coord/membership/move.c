@@ -211,6 +211,7 @@ static bool pick_start(const struct sherd_succession_env *env, uint16_t index, c
         if (!usable[to] || !sherd_placement_takes_partition(m->map, index, to) ||
             sherd_partition_slot_of(p, to) >= 0 || busy[from] >= most || busy[to] >= most)
             continue;
+        if (m->members[to].retained[index] != 0) continue; /* it would drop that unoffered */
         busy[from]++;
         busy[to]++;
         *out = (struct sherd_move){.target = to, .slot = slot};

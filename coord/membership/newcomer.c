@@ -80,13 +80,13 @@ uint32_t sherd_newcomer_replaced_in(const struct sherd_membership *m, const stru
 
 /* A store that is given up counts as sealed (seal.c), but answers in its old epoch if it is back.
  * As few as r voters may go on, and write with q of those: the rest must not be a read quorum. */
-static bool could_answer_in(const struct sherd_epoch *x, uint8_t k, uint16_t node)
+static bool could_answer_in(const struct sherd_partition *p, const struct sherd_epoch *x, uint16_t node)
 {
-    struct sherd_quorum old = sherd_quorum_of(sherd_slots_count(x->voters), k);
+    struct sherd_quorum old = sherd_epoch_quorum(p, x);
 
     for (uint32_t rest = x->voters; rest != 0; rest &= rest - 1)
         if (x->node[sherd_slots_first(rest)] == node)
-            return old.n - sherd_quorum_of(old.r, k).q >= old.r;
+            return old.n - sherd_quorum_of(old.r, p->k, p->m).q >= old.r;
     return false;
 }
 
@@ -97,7 +97,7 @@ static bool could_answer_reads(const struct sherd_map *map, uint16_t node)
         const struct sherd_partition *p = &map->partitions[i];
 
         for (uint32_t j = p->open_count; is_store(map, i) && j-- > 0;) {
-            if (could_answer_in(&p->open[j], p->k, node)) return true;
+            if (could_answer_in(p, &p->open[j], node)) return true;
             if (p->open[j].epoch <= map->live) break;
         }
     }

@@ -14,15 +14,6 @@ static bool is_same(const char *a, const char *b)
 
 /* Questions to a map */
 
-unsigned sherd_map_count_nodes(const struct sherd_map *map)
-{
-    unsigned count = 0;
-
-    for (uint16_t i = 0; i < map->node_count; i++)
-        count += sherd_map_counts_node(map, i);
-    return count;
-}
-
 const struct sherd_namespace *sherd_map_widest_in_pool(const struct sherd_map *map, uint8_t pool)
 {
     const struct sherd_namespaces *all = &map->namespaces;

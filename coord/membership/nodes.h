@@ -45,18 +45,6 @@ struct sherd_node_verdict {
     const struct sherd_namespace *ns; /* for NEEDED */
 };
 
-static inline bool sherd_map_has_node(const struct sherd_map *map, uint16_t node)
-{
-    return node < map->node_count && map->nodes[node].state != SHERD_NODE_REMOVED;
-}
-
-/* Whether the node counts for majorities. One that was added counts once it has started. */
-static inline bool sherd_map_counts_node(const struct sherd_map *map, uint16_t node)
-{
-    return sherd_map_has_node(map, node) &&
-           (map->version == 0 || map->nodes[node].incarnation != 0);
-}
-
 /* Whether the node counts, and does not drain. */
 static inline bool sherd_map_node_takes_slots(const struct sherd_map *map, uint16_t node)
 {
@@ -68,9 +56,6 @@ const struct sherd_namespace *sherd_map_widest_in_pool(const struct sherd_map *m
 
 /* Whether enough nodes would be left without this one. */
 struct sherd_node_verdict sherd_node_leave_judge(const struct sherd_map *map, uint16_t node);
-
-/* How many nodes count. */
-unsigned sherd_map_count_nodes(const struct sherd_map *map);
 
 /* The member at this endpoint, or SHERD_NO_NODE. */
 uint16_t sherd_map_node_at(const struct sherd_map *map, const char *endpoint);

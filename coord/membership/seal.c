@@ -29,17 +29,37 @@ bool sherd_seal_can_answer(const struct sherd_membership *m, uint16_t index,
            !sherd_seal_has_sealed(m, index, node, incarnation, next);
 }
 
-/* Whether fewer than min(q, r) voters of `x` have not sealed `next` yet, and still could. */
-static bool is_over(const struct sherd_membership *m, uint16_t index, const struct sherd_epoch *x,
-                    uint64_t next)
+bool sherd_seal_has_lease(const struct sherd_membership *m, struct sherd_quorum quorum)
 {
-    struct sherd_quorum quorum =
-        sherd_quorum_of(sherd_slots_count(x->voters), m->map->partitions[index].k);
+    return sherd_quorum_needs_lease(quorum, sherd_map_count_nodes(m->map));
+}
+
+/* Whether most nodes sealed `next` so long ago that the others have lost their read leases. */
+static bool have_leases_lapsed(const struct sherd_membership *m, uint16_t index, uint64_t next)
+{
+    unsigned sealed = 0;
+
+    /* That was waited for once, unless the map became live because the partition was lost. */
+    if (next <= m->map->live && !m->map->partitions[index].lost) return true;
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        sealed += sherd_map_counts_node(m->map, i) && m->members[i].map_version >= next &&
+                  m->members[i].sealed_ms + SHERD_READ_LEASE_WAIT_MS <= m->now_ms;
+    return 2 * sealed > sherd_map_count_nodes(m->map);
+}
+
+/* Whether the voters of `x` that have not sealed `next` yet, and still could, are too few for a
+ * write, and for a read. `trusts_leases`: they may also have stopped answering reads. */
+static bool is_over(const struct sherd_membership *m, uint16_t index, const struct sherd_epoch *x,
+                    uint64_t next, bool trusts_leases)
+{
+    struct sherd_quorum quorum = sherd_epoch_quorum(&m->map->partitions[index], x);
     uint8_t left = 0;
 
     for (uint32_t rest = x->voters; rest != 0; rest &= rest - 1)
         if (sherd_seal_can_answer(m, index, x, sherd_slots_first(rest), next)) left++;
-    return left < quorum.q && left < quorum.r;
+    if (left >= quorum.q) return false;
+    return left < quorum.r ||
+           (trusts_leases && sherd_seal_has_lease(m, quorum) && have_leases_lapsed(m, index, next));
 }
 
 static uint16_t index_of(const struct sherd_membership *m, const struct sherd_partition *p)
@@ -50,14 +70,14 @@ static uint16_t index_of(const struct sherd_membership *m, const struct sherd_pa
 bool sherd_seal_is_retired(const struct sherd_membership *m, const struct sherd_partition *p)
 {
     for (uint32_t i = 0; i + 1 < p->open_count; i++)
-        if (!is_over(m, index_of(m, p), &p->open[i], p->open[i + 1].epoch)) return false;
+        if (!is_over(m, index_of(m, p), &p->open[i], p->open[i + 1].epoch, true)) return false;
     return true;
 }
 
 bool sherd_seal_is_shut(const struct sherd_membership *m, const struct sherd_partition *p)
 {
     return sherd_seal_is_retired(m, p) &&
-           is_over(m, index_of(m, p), &p->open[p->open_count - 1], m->map->version);
+           is_over(m, index_of(m, p), &p->open[p->open_count - 1], m->map->version, false);
 }
 
 /* Enough to write; or, after a while, to read: one may have died just then. Not if r or more are

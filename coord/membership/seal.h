@@ -22,8 +22,11 @@ bool sherd_seal_has_sealed(const struct sherd_membership *m, uint16_t index, uin
 bool sherd_seal_can_answer(const struct sherd_membership *m, uint16_t index,
                            const struct sherd_epoch *x, uint8_t slot, uint64_t next);
 
-/* Whether fewer than min(q, r) voters can still answer, in every epoch of `p`, a partition of
- * m->map, before its newest. */
+/* Whether the voters of an epoch with this quorum answer reads only under a lease. */
+bool sherd_seal_has_lease(const struct sherd_membership *m, struct sherd_quorum quorum);
+
+/* Whether nothing can be read or written any more in the epochs of `p`, a partition of m->map,
+ * before its newest. */
 bool sherd_seal_is_retired(const struct sherd_membership *m, const struct sherd_partition *p);
 
 /* Whether it is retired, and fewer than min(q, r) voters of its newest epoch have not sealed the

@@ -114,7 +114,7 @@ static uint32_t slots_where(const struct sherd_partition *p, uint32_t slots, con
 uint32_t sherd_succession_leavers(const struct sherd_succession_env *env,
                                   const struct sherd_partition *p)
 {
-    return slots_where(p, p->voters, env->out) | slots_where(p, p->voters, env->refuses);
+    return slots_where(p, p->voters, env->missed) | slots_where(p, p->voters, env->refuses);
 }
 
 static void lose(const struct sherd_membership *m, const struct sherd_partition *p,
@@ -138,7 +138,8 @@ static bool is_writable(const struct sherd_succession_env *env, uint16_t index)
     uint8_t alive = sherd_slots_count(slots_where(p, p->voters, env->alive));
 
     return alive >= sherd_partition_quorum(p).q &&
-           alive >= sherd_namespace_min_shards(namespace_of(env->m, index));
+           sherd_slots_count(slots_where(p, sherd_partition_counted(p), env->alive)) >=
+               sherd_namespace_min_shards(namespace_of(env->m, index));
 }
 
 /* Admits all learners of the partition together, since each new epoch makes the others begin again;
@@ -191,7 +192,7 @@ static bool can_be_retired(const struct sherd_succession_env *env, const struct 
 
     for (uint32_t i = 0; i < count; i++) {
         const struct sherd_epoch *x = &p->open[i];
-        struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
+        struct sherd_quorum quorum = sherd_epoch_quorum(p, x);
         uint64_t after = i + 1 < count ? x[1].epoch : UINT64_MAX;
         uint8_t silent = 0;
 
@@ -200,7 +201,8 @@ static bool can_be_retired(const struct sherd_succession_env *env, const struct 
             if (env->alive[x->node[slot]]) continue;
             if (sherd_seal_can_answer(env->m, index, x, slot, after)) silent++;
         }
-        if (silent >= quorum.q || silent >= quorum.r) return false;
+        if (silent >= quorum.q) return false;
+        if (silent >= quorum.r && !(env->has_majority && sherd_seal_has_lease(env->m, quorum))) return false;
     }
     return true;
 }
@@ -209,7 +211,7 @@ static bool can_be_retired(const struct sherd_succession_env *env, const struct 
 static bool can_be_live(const struct sherd_succession_env *env, const struct sherd_partition *p,
                         uint32_t voters)
 {
-    struct sherd_quorum next = sherd_quorum_of(sherd_slots_count(voters), p->k);
+    struct sherd_quorum next = sherd_quorum_of(sherd_slots_count(voters), p->k, p->m);
 
     return sherd_slots_count(slots_where(p, voters, env->alive)) >= next.q &&
            can_be_retired(env, p);
@@ -234,6 +236,7 @@ static void look_at_partition(const struct sherd_membership *m, uint16_t index,
 void sherd_succession_look(const struct sherd_membership *m, struct sherd_succession_env *env)
 {
     bool undone[SHERD_NODES_MAX] = {0};
+    unsigned alive = 0;
 
     *env = (struct sherd_succession_env){.m = m, .scanned = true};
     env->sealing = sherd_membership_is_sealing(m);
@@ -246,20 +249,24 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
         env->out[i] = m->members[i].silent_ms >= m->config.vacate_after_ms ||
                       (!is_active && m->members[i].silent_ms >= DRAINING_SILENCE_MS) ||
                       m->members[i].behind_ms >= m->config.vacate_after_ms;
-        env->missed[i] = env->out[i] || (m->config.cache_after_ms != 0 &&
-                                         m->members[i].down_ms >= m->config.cache_after_ms);
+        env->missed[i] = env->out[i] || (m->config.needed_after_ms != 0 &&
+                                         (m->members[i].down_ms >= m->config.needed_after_ms ||
+                                          m->members[i].refuses_ms >= m->config.needed_after_ms));
         env->excused[i] = env->missed[i] && is_active && m->map->nodes[i].has_disk &&
                           m->members[i].silent_ms < m->config.move_after_ms &&
                           m->members[i].behind_ms < m->config.move_after_ms;
         env->refuses[i] = m->members[i].refuses_ms >= m->config.vacate_after_ms;
-        env->may_vacate |= env->out[i] || env->refuses[i];
+        env->may_vacate |= env->missed[i] || env->refuses[i];
         env->alive[i] = !env->out[i] && sherd_member_can_seal(&m->members[i], m->now_ms);
+        alive += env->alive[i] && sherd_map_counts_node(m->map, i);
+        env->unconfirmed[i] = env->alive[i] && m->members[i].is_unconfirmed;
         env->awaited[i] = !env->alive[i] && !env->out[i] && !env->refuses[i];
         env->full[i] = m->members[i].is_full && m->members[i].full_ms >= m->config.vacate_after_ms;
         env->strains[i] = m->members[i].strain;
         env->roomy[i] =
             env->alive[i] && !m->members[i].is_full && m->now_ms >= m->members[i].shunned_until_ms;
     }
+    env->has_majority = 2 * alive > sherd_map_count_nodes(m->map);
     for (uint16_t i = 0; i < m->map->partition_count; i++)
         look_at_partition(m, i, env, undone);
     for (uint16_t i = 0; i < m->map->node_count; i++)
@@ -286,7 +293,7 @@ static bool is_cache(const struct sherd_membership *m, uint16_t index)
 static bool holds_all_values(const struct sherd_partition *p, uint32_t slots)
 {
     for (const struct sherd_epoch *x = p->open; x < p->open + p->open_count; x++) {
-        struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
+        struct sherd_quorum quorum = sherd_epoch_quorum(p, x);
 
         if (quorum.n - sherd_epoch_survivors(p, x, slots) > sherd_quorum_losses(quorum))
             return false;
@@ -397,11 +404,21 @@ static void replace_full(const struct sherd_succession_env *env, uint16_t index,
     }
 }
 
+/* Whether the node of a vacant slot may only be restarting. A cache does not wait for that. */
+static bool is_expected_back(const struct sherd_succession_env *env, uint16_t index, uint8_t slot)
+{
+    uint16_t node = env->m->map->partitions[index].node[slot];
+
+    return excused_slots(env, index, sherd_slot(slot)) ||
+           (node != SHERD_NO_NODE && env->missed[node] && !env->out[node] && !env->refuses[node] && !is_cache(env->m, index));
+}
+
 static void fill(const struct sherd_succession_env *env, uint16_t index,
                  struct sherd_succession *out)
 {
     const struct sherd_map *map = env->m->map;
     uint8_t n = sherd_partition_slots(&map->partitions[index]);
+    uint8_t min_shards = sherd_namespace_min_shards(namespace_of(env->m, index));
     uint16_t taken[SHERD_SLOTS_MAX];
 
     return_slots(env, index, sherd_slots_below(n) & ~out->voters, out);
@@ -413,7 +430,9 @@ static void fill(const struct sherd_succession_env *env, uint16_t index,
             uint8_t slot = sherd_slots_first(rest);
             uint16_t node = out->node[slot];
 
-            if (spares && excused_slots(env, index, sherd_slot(slot))) continue;
+            if (spares && is_expected_back(env, index, slot) &&
+                sherd_slots_count(out->voters | out->learners) >= min_shards)
+                continue;
             if (spares)
                 node = find_spare(env, index, env->alive, taken);
             else if (node != SHERD_NO_NODE && map->nodes[node].state != SHERD_NODE_ACTIVE)
@@ -494,7 +513,7 @@ static uint32_t overdue_slots(const struct sherd_succession_env *env, uint16_t i
     uint32_t missed = slots_where(p, slots, env->missed);
 
     if (missed == 0) return 0;
-    if (env->m->config.cache_after_ms != 0 && is_cache(env->m, index) && is_pressed(env, index))
+    if (env->m->config.needed_after_ms != 0 && is_cache(env->m, index) && is_pressed(env, index))
         return missed;
     return slots_where(p, slots, env->out) & ~excused_slots(env, index, slots);
 }
@@ -505,23 +524,26 @@ static uint32_t absent_voters(const struct sherd_succession_env *env, uint16_t i
                               const struct sherd_succession *plan)
 {
     const struct sherd_partition *p = &env->m->map->partitions[index];
-    uint32_t absent =
-        slots_where(p, plan->voters, is_cache(env->m, index) ? env->missed : env->out);
+    /* Those that are absent may be the only ones that can expose an old copy. */
+    bool is_in_doubt = slots_where(p, plan->voters, env->unconfirmed) != 0;
+    uint32_t absent = slots_where(p, plan->voters, is_in_doubt ? env->out : env->missed);
+    uint8_t min_shards = sherd_namespace_min_shards(namespace_of(env->m, index));
     uint32_t overdue = overdue_slots(env, index, plan->voters);
     uint32_t rest = plan->voters & ~overdue;
     struct sherd_succession filled = *plan;
     uint8_t at_hand = 0;
 
-    if (overdue == absent || sherd_slots_count(rest) < p->k) return overdue;
-    if (sherd_slots_count(slots_where(p, rest, env->alive)) >=
-        sherd_quorum_of_lock(sherd_quorum_of(sherd_slots_count(rest), p->k),
-                             sherd_slots_count(rest | plan->learners)))
+    if ((absent & ~overdue) == 0 || sherd_slots_count(rest) < p->k) return overdue;
+
+    uint8_t alive = sherd_slots_count(slots_where(p, rest, env->alive));
+
+    if (alive >= sherd_quorum_of(sherd_slots_count(rest), p->k, p->m).q && alive >= min_shards)
         return overdue;
     filled.voters &= ~absent;
     fill(env, index, &filled);
     for (uint32_t held = filled.voters | filled.learners; held != 0; held &= held - 1)
         at_hand = (uint8_t)(at_hand + env->alive[filled.node[sherd_slots_first(held)]]);
-    return at_hand >= sherd_namespace_min_shards(namespace_of(env->m, index)) ? absent : overdue;
+    return at_hand >= min_shards ? absent | overdue : overdue;
 }
 
 /* A voter whose store takes no changes still answers reads: it leaves only when the voters change

@@ -13,9 +13,8 @@
  * - vacate: a node out too long leaves its slot, if the rest can go on without it; those whose disk
  *   is full or fails go with it, or for a learner, where nobody could write otherwise. Where so
  *   many leave that a value might go with them, only after an audit (audit.h). A node with a disk
- *   is given move_after_ms, unless writes need its absence and are possible without it. A cache
- *   waits only for cache_after_ms if writes need that, or if a holder runs out of space because
- *   tombstones cannot be collected.
+ *   is given move_after_ms. It is given only needed_after_ms if writes need its absence and are
+ *   possible without it, or if a cache runs out of space because tombstones cannot be collected.
  * - fill: a slot without a voter goes to a node that retains its shards, else back to its node, or
  *   to a spare one, as learner. A draining node is a spare only where there is no other.
  * - thaw: a partition that holds ballots from the future gets a new epoch.
@@ -38,13 +37,15 @@ struct sherd_succession_env {
     bool roomy[SHERD_NODES_MAX];   /* alive, and not full just now */
     bool refuses[SHERD_NODES_MAX]; /* its store took no changes for vacate_after_ms */
     bool out[SHERD_NODES_MAX];     /* silent, or behind, for vacate_after_ms; less if it drains */
-    bool missed[SHERD_NODES_MAX];  /* `out`, or down for cache_after_ms */
+    bool unconfirmed[SHERD_NODES_MAX]; /* `alive`, with a store that may be an old copy */
+    bool missed[SHERD_NODES_MAX];  /* `out`, or down or refusing for needed_after_ms */
     bool excused[SHERD_NODES_MAX]; /* it has a disk, and is `missed`, but not yet for move_after_ms
                                     */
     bool awaited[SHERD_NODES_MAX]; /* not `alive`, and not yet `out` or `refuses` */
     bool done[SHERD_NODES_MAX];    /* learner somewhere, and rebuilt everywhere */
     struct sherd_strain strains[SHERD_NODES_MAX];
-    bool may_vacate;   /* some node is `out`, or `refuses` */
+    bool has_majority; /* more than half of the cluster's nodes are alive */
+    bool may_vacate;   /* some node is `missed`, or `refuses` */
     bool scanned;      /* no partition that could be scanned is without its scan */
     bool sealing;      /* the last map is not live yet, or only for reads and soon for writes */
     bool is_stuck;     /* ... and too few are heard to make it so: no later map can be */
@@ -69,7 +70,7 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
 bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t index,
                            struct sherd_succession *out);
 
-/* The voters of `p` that are `out`, or `refuses`. */
+/* The voters of `p` that are `missed`, or `refuses`. */
 uint32_t sherd_succession_leavers(const struct sherd_succession_env *env,
                                   const struct sherd_partition *p);
 

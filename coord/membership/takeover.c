@@ -59,6 +59,27 @@ static uint8_t witnesses(const struct sherd_membership *m, uint16_t index,
     return count;
 }
 
+/* Whether half of the cluster's nodes are among `sealers` with the state that the map knows. With
+ * `hopes`, whether that may yet come about. */
+static bool is_half(const struct sherd_membership *m, const bool *sealers, bool hopes)
+{
+    unsigned count = 0;
+
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        count += sherd_map_counts_node(m->map, i) &&
+                 (sealers[i] ? m->members[i].incarnation == m->map->nodes[i].incarnation : hopes);
+    return 2 * count >= sherd_map_count_nodes(m->map);
+}
+
+/* Whether so many witnesses show that no later epoch was live. Fewer than q may have been left to
+ * lose their leases, but only after most nodes had sealed a later map. */
+static bool is_proof(const struct sherd_membership *m, struct sherd_quorum quorum, uint8_t count,
+                     const bool *sealers)
+{
+    return count >= quorum.r &&
+           (count >= quorum.q || !sherd_seal_has_lease(m, quorum) || is_half(m, sealers, false));
+}
+
 static bool have_all_sealed(const struct sherd_membership *m, const struct sherd_partition *p)
 {
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1)
@@ -92,7 +113,7 @@ static bool has_quorum(const struct sherd_membership *m, uint16_t index, const b
 
     if (p->lost || p->epoch > known_live(m)) return false;
     count = witnesses(m, index, &p->open[p->open_count - 1], sealers);
-    return count >= quorum.r && count > quorum.n - quorum.r;
+    return is_proof(m, quorum, count, sealers) && count > quorum.n - quorum.r;
 }
 
 uint16_t sherd_takeover_awaited(const struct sherd_membership *m)
@@ -106,7 +127,9 @@ uint16_t sherd_takeover_awaited(const struct sherd_membership *m)
         const struct sherd_partition *p = &m->map->partitions[i];
 
         if (has_quorum(m, i, sealers)) continue;
-        if (!have_all_sealed(m, p) || awaits_old_holder(m, p)) awaited++;
+        if (!have_all_sealed(m, p) || awaits_old_holder(m, p) ||
+            (sherd_seal_has_lease(m, sherd_partition_quorum(p)) && !is_half(m, sealers, false) && is_half(m, sealers, true)))
+            awaited++;
     }
     return awaited;
 }
@@ -131,7 +154,7 @@ bool sherd_takeover_is_vouched_for(const struct sherd_membership *m, uint16_t in
     for (uint32_t i = p->open_count; i-- > 0;) {
         const struct sherd_epoch *x = &p->open[i];
 
-        if (witnesses(m, index, x, sealers) < sherd_quorum_of(sherd_slots_count(x->voters), p->k).r)
+        if (!is_proof(m, sherd_epoch_quorum(p, x), witnesses(m, index, x, sealers), sealers))
             return false;
         if (x->epoch <= known_live(m)) return true;
     }

@@ -67,7 +67,7 @@ static bool is_fresh(const struct sherd_partition *p, const struct sherd_answers
 {
     for (uint32_t i = 0; i < p->open_count; i++) {
         const struct sherd_epoch *x = &p->open[i];
-        struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
+        struct sherd_quorum quorum = sherd_epoch_quorum(p, x);
         uint8_t need = x->epoch == p->epoch ? quorum.r : (uint8_t)(quorum.n - quorum.q + 1);
 
         if (x->epoch >= since && sherd_slots_count(heard_of(p, a, x)) < need) return false;
@@ -82,27 +82,16 @@ static const struct sherd_epoch *epoch_of(const struct sherd_partition *p, uint3
     return NULL;
 }
 
-/* Shards of one version count together, whatever ballot carried them to a node. */
-static void count_shards(const struct sherd_answers *a, struct sherd_choice *choice)
+struct sherd_supply sherd_answers_supply(const struct sherd_answers *a, const struct sherd_seen *of)
 {
-    for (uint16_t i = 0; i < a->count; i++) {
-        if (!sherd_ballot_equal(a->seen[i].version, choice->seen->version)) continue;
-        choice->shards |= a->seen[i].shards;
-        choice->pieces |= a->seen[i].pieces;
+    struct sherd_supply supply = {0};
+
+    for (const struct sherd_seen *seen = a->seen; seen < a->seen + a->count; seen++) {
+        if (!sherd_seen_shares_shards(seen, of)) continue;
+        supply.shards |= seen->shards;
+        supply.pieces |= seen->pieces;
     }
-}
-
-/* Slots that may have held this ballot, and hold only a RUN that stands for it. They count as if
- * they had not been heard. */
-static uint32_t maybe_held(const struct sherd_answers *a, const struct sherd_seen *seen)
-{
-    uint32_t slots = 0;
-
-    for (const struct sherd_seen *o = a->seen; o < seen; o++)
-        if ((o->meta.flags & SHERD_META_RUN) && sherd_ballot_equal(o->version, seen->version) &&
-            sherd_may_be_within_run(seen->ballot, seen->version, o->ballot.epoch))
-            slots |= o->holds;
-    return slots & ~seen->holds;
+    return supply;
 }
 
 /* How close one ballot came to its quorum. */
@@ -112,9 +101,6 @@ static enum standing standing_of(const struct sherd_partition *p, const struct s
                                  const struct sherd_seen *seen)
 {
     const struct sherd_epoch *x = epoch_of(p, seen->ballot.epoch);
-    struct sherd_quorum quorum;
-    uint32_t heard;
-    uint8_t need, count, unknown;
 
     /* It may be one that a learner has retained (retained.h). */
     if (seen->ballot.epoch < p->epoch && (seen->holds & p->voters) == 0) return SKIP;
@@ -122,18 +108,20 @@ static enum standing standing_of(const struct sherd_partition *p, const struct s
     /* From before the last clean epoch: the scan left nothing possible behind. */
     if (!x) return seen->ballot.epoch > p->epoch ? UNCLEAR : SKIP;
 
-    quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
-    heard = heard_of(p, a, x);
-    need = seen->meta.flags & SHERD_META_CONDITIONAL ? quorum.f : quorum.q;
-    count = sherd_slots_count(seen->holds & heard);
-    unknown = (uint8_t)(quorum.n - sherd_slots_count(heard & ~maybe_held(a, seen)));
-    if (count + unknown < need) return SKIP;
+    struct sherd_quorum quorum = sherd_epoch_quorum(p, x);
+    struct sherd_write_set by = sherd_write_set_of(&seen->meta, x->voters, quorum);
+    uint32_t heard = heard_of(p, a, x);
+    uint8_t count = sherd_slots_count(by.members & heard & seen->holds);
+    uint8_t unknown = sherd_slots_count(by.members & ~heard);
+
+    if (count + unknown < by.need && !(seen->meta.flags & SHERD_META_WHOLE)) return SKIP;
     if (!is_fresh(p, a, seen->ballot.epoch)) return UNCLEAR;
     if (sherd_seen_is_provisional(seen)) return POSSIBLE;
-    if (count >= need) return COMPLETE;
-    /* An unconditional write may be complete where nobody hears: it cannot be told whether this
-     * one was overtaken (PROTOCOL 4). */
-    if ((seen->meta.flags & SHERD_META_CONDITIONAL) && quorum.n - quorum.q + unknown >= need)
+    if (count >= by.need) return COMPLETE;
+    /* The voters that are not known to hold it may have completed an earlier write, which it never
+     * saw (PROTOCOL 4). */
+    if ((seen->meta.flags & SHERD_META_CONDITIONAL) &&
+        quorum.n - count >= (seen->meta.flags & SHERD_META_LENIENT ? quorum.lenient : quorum.q))
         return UNCLEAR;
     return POSSIBLE;
 }
@@ -166,12 +154,17 @@ void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a
             out->verdict = SHERD_CHOICE_WAIT; /* only a new round of answers can tell */
             return;
         }
+
+        struct sherd_supply supply = sherd_answers_supply(a, seen);
+
         out->seen = seen;
-        count_shards(a, out);
+        out->shards = supply.shards;
+        out->pieces = supply.pieces;
         if (standing == UNCLEAR) return;
-        if (sherd_slots_count(out->shards) < p->k && !sherd_meta_is_empty(&seen->meta, wall_ms) &&
-            !sherd_seen_is_provisional(seen))
-            return; /* not yet, or never again, rebuildable */
+        out->lacks_shards = sherd_slots_count(out->shards) < sherd_meta_k(&seen->meta, p->k) &&
+                            !sherd_meta_is_empty(&seen->meta, wall_ms) &&
+                            !sherd_seen_is_provisional(seen);
+        if (out->lacks_shards) return; /* not yet, or never again, rebuildable */
         out->verdict = standing == COMPLETE ? SHERD_CHOICE_COMPLETE : SHERD_CHOICE_POSSIBLE;
         while (standing != COMPLETE && ++i < a->count) {
             standing = standing_of(p, a, &a->seen[i]);
@@ -202,6 +195,26 @@ uint64_t sherd_choose_lost_until_ms(const struct sherd_partition *p, const struc
                : 0;
 }
 
+bool sherd_choose_leaves_lock(const struct sherd_answers *a, const struct sherd_seen *complete)
+{
+    if (!complete) return false;
+    for (const struct sherd_seen *seen = complete + 1; seen < a->seen + a->count; seen++)
+        if ((seen->meta.flags & SHERD_META_PROVISIONAL) && (seen->holds & ~seen->committed & ~complete->holds) != 0)
+            return true;
+    return false;
+}
+
+const struct sherd_seen *sherd_choose_recovered(const struct sherd_partition *p,
+                                                const struct sherd_answers *a,
+                                                const struct sherd_seen *marker)
+{
+    for (const struct sherd_seen *seen = marker + 1; seen < a->seen + a->count; seen++)
+        if (sherd_meta_is_remnant(&seen->meta, &marker->meta) &&
+            sherd_slots_count(sherd_answers_supply(a, seen).shards) >= sherd_meta_k(&seen->meta, p->k))
+            return seen;
+    return NULL;
+}
+
 bool sherd_choose_is_absent(const struct sherd_partition *p, uint32_t heard, uint64_t wall_ms)
 {
     const struct sherd_answers nothing = {.heard = heard};
@@ -216,7 +229,7 @@ bool sherd_choose_meets_all_writes(const struct sherd_partition *p, uint32_t hea
     const struct sherd_answers nothing = {.heard = heard};
 
     for (const struct sherd_epoch *x = p->open; x < p->open + p->open_count; x++) {
-        struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
+        struct sherd_quorum quorum = sherd_epoch_quorum(p, x);
 
         if (sherd_slots_count(heard_of(p, &nothing, x)) <= quorum.n - quorum.q) return false;
     }

@@ -5,11 +5,9 @@
  * slot whose incarnation is the one listed for an epoch counts toward that epoch's quorums, and a
  * learner's incarnation is listed for none.
  *
- * Runs: where many attempts to finish one version failed, a node has no room for all the ballots at
- * which it accepted it. A proposal marked SHERD_META_RUN then takes the place of the earlier
- * proposals of that version in its epoch; for each of them such a node counts as if it had not been
- * heard: never toward "complete", always toward "possible". If one was complete and is held nowhere
- * any more, the lowest of the RUNs that replaced it is possible by that count. */
+ * Where many attempts have failed, a node has no place for the entries of further ones. A proposal
+ * marked SHERD_META_WHOLE then takes the place of all undecided entries below it, as in plain Paxos.
+ * One copy of it can be decoded, and it is never passed over, so nobody misses what it replaced. */
 #ifndef SHERD_COORD_OPERATION_CHOOSE_H
 #define SHERD_COORD_OPERATION_CHOOSE_H
 
@@ -65,15 +63,40 @@ static inline void sherd_answers_add_fence(struct sherd_answers *a, struct sherd
     if (fence.collected > a->collected_most) a->collected_most = fence.collected;
 }
 
-/* Slots with an intact shard of a version, whatever ballot carried it there. */
-static inline uint32_t sherd_answers_shards(const struct sherd_answers *a,
-                                            struct sherd_ballot version)
+/* Whether the shards of two entries can be decoded together, whatever their ballots. */
+static inline bool sherd_seen_shares_shards(const struct sherd_seen *a, const struct sherd_seen *b)
 {
-    uint32_t slots = 0;
+    return sherd_ballot_equal(a->version, b->version) && a->meta.k == b->meta.k;
+}
 
-    for (uint16_t i = 0; i < a->count; i++)
-        if (sherd_ballot_equal(a->seen[i].version, version)) slots |= a->seen[i].shards;
-    return slots;
+/* What the answers have of the shards of one entry. */
+struct sherd_supply {
+    uint32_t shards; /* slots with an intact one */
+    uint32_t pieces; /* ... whose bytes came with an answer */
+};
+
+struct sherd_supply sherd_answers_supply(const struct sherd_answers *a, const struct sherd_seen *of);
+
+/* Whose copies of an entry count, and how many of them complete it. */
+struct sherd_write_set {
+    uint32_t members;
+    uint8_t need;
+};
+
+static inline struct sherd_write_set sherd_write_set_of(const struct sherd_meta *meta,
+                                                          uint32_t voters, struct sherd_quorum quorum)
+{
+    uint32_t members = voters & ~meta->left_out;
+    int unpromised = 2 * (quorum.n - quorum.lenient) + 1;
+
+    /* Only older stores have such entries, and their conditional writes needed so many. */
+    if (meta->flags & SHERD_META_CONDITIONAL && meta->flags & SHERD_META_LENIENT && unpromised > quorum.lenient)
+        return (struct sherd_write_set){members, (uint8_t)unpromised};
+
+    uint8_t count = sherd_slots_count(members);
+
+    if (meta->flags & SHERD_META_LENIENT) return (struct sherd_write_set){members, quorum.lenient};
+    return (struct sherd_write_set){members, count > quorum.q ? count : quorum.q};
 }
 
 enum sherd_verdict {
@@ -88,14 +111,24 @@ struct sherd_choice {
     enum sherd_verdict verdict;
     const struct sherd_seen *seen;    /* of COMPLETE and POSSIBLE; points into the answers */
     const struct sherd_seen *settled; /* of both: the newest that is complete, or NULL */
-    uint32_t shards;                  /* slots with an intact shard of its version */
+    uint32_t shards;                  /* slots with an intact shard of its version and code */
     uint32_t pieces;                  /* ... whose bytes came with an answer */
+    bool lacks_shards;                /* of LOST: `seen` is what stands, and only that is amiss */
     uint16_t passed_over;             /* so many ballots stand above it, and are not complete */
 };
 
 /* `wall_ms` decides what is expired. */
 void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a, uint64_t wall_ms,
                   struct sherd_choice *out);
+
+/* Whether a node that lacks the complete value still holds a transaction's write below it. No COMMIT
+ * takes that away, and the node refuses other writes until it gets a proposal. */
+bool sherd_choose_leaves_lock(const struct sherd_answers *a, const struct sherd_seen *complete);
+
+/* The value whose loss `marker` records, if the answers have enough of its shards again; or NULL. */
+const struct sherd_seen *sherd_choose_recovered(const struct sherd_partition *p,
+                                                const struct sherd_answers *a,
+                                                const struct sherd_seen *marker);
 
 /* Whether a key under which none of these slots holds anything has no value. */
 bool sherd_choose_is_absent(const struct sherd_partition *p, uint32_t heard, uint64_t wall_ms);

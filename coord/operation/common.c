@@ -17,6 +17,8 @@ void sherd_op_bind(struct sherd_turn *t)
     /* No keeper changes a code. Shards that were made of the value would be taken for others. */
     if (op->k != op->partition->k || op->m != op->partition->m)
         op->partition = &sherd_partition_none;
+    if (op->writer.voters != 0 && op->writer.ballot.epoch != op->partition->epoch)
+        sherd_writer_forget_refusals(&op->writer, UINT32_MAX);
 }
 
 bool sherd_op_is_frozen(const struct sherd_turn *t)

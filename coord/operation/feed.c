@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "coord/operation/choose.h"
+
 /* ---- on a node ---- */
 
 uint8_t sherd_feed_describe(const struct sherd_record *before, const struct sherd_record *after,
@@ -68,12 +70,11 @@ static uint32_t passed(const struct sherd_feed *f)
     return slots;
 }
 
-/* Whether a node may have held the version at ballots that it does not tell of (choose.h). */
-static bool has_run(const struct sherd_feed *f, struct sherd_ballot version)
+/* Whether a node may have dropped entries that it does not tell of (choose.h). */
+static bool has_whole(const struct sherd_feed *f, const struct sherd_feed_mark *after)
 {
-    for (uint8_t i = 0; i < f->count; i++)
-        if ((f->list[i].meta.flags & SHERD_META_RUN) &&
-            sherd_ballot_equal(f->list[i].version, version))
+    for (const struct sherd_feed_entry *e = f->list; e < f->list + f->count; e++)
+        if ((e->meta.flags & SHERD_META_WHOLE) && sherd_ballot_compare(e->ballot, after->ballot) > 0)
             return true;
     return false;
 }
@@ -83,10 +84,9 @@ static enum sherd_feed_verdict judge(const struct sherd_feed *f, const struct sh
                                      uint32_t heard)
 {
     const struct sherd_feed_entry *e = &f->list[0];
-    struct sherd_quorum quorum = sherd_partition_quorum(p);
-    uint8_t need = e->meta.flags & SHERD_META_CONDITIONAL ? quorum.f : quorum.q;
-    uint8_t holds = sherd_slots_count(e->held & p->voters);
-    uint8_t unknown = sherd_slots_count(p->voters & ~heard & ~e->held);
+    struct sherd_write_set by = sherd_write_set_of(&e->meta, p->voters, sherd_partition_quorum(p));
+    uint8_t holds = sherd_slots_count(by.members & e->held);
+    uint8_t unknown = sherd_slots_count(by.members & ~heard & ~e->held);
 
     /* Decided when `after` was found in this epoch. */
     if (e->ballot.epoch != p->epoch) return SHERD_FEED_NONE;
@@ -94,9 +94,8 @@ static enum sherd_feed_verdict judge(const struct sherd_feed *f, const struct sh
      * so some node has been told. */
     if (e->meta.flags & SHERD_META_PROVISIONAL)
         return unknown > 0 ? SHERD_FEED_DOUBT : SHERD_FEED_NONE;
-    if (holds >= need) return SHERD_FEED_NEXT;
-    if (holds + unknown >= need || has_run(f, e->version)) return SHERD_FEED_DOUBT;
-    return SHERD_FEED_NONE;
+    if (holds >= by.need) return SHERD_FEED_NEXT;
+    return holds + unknown >= by.need ? SHERD_FEED_DOUBT : SHERD_FEED_NONE;
 }
 
 enum sherd_feed_verdict sherd_feed_next(struct sherd_feed *f, const struct sherd_partition *p,
@@ -105,7 +104,7 @@ enum sherd_feed_verdict sherd_feed_next(struct sherd_feed *f, const struct sherd
 {
     struct sherd_quorum quorum = sherd_partition_quorum(p);
 
-    if (f->overflow) return SHERD_FEED_DOUBT;
+    if (f->overflow || has_whole(f, after)) return SHERD_FEED_DOUBT;
     while (f->count > 0) {
         const struct sherd_feed_entry *e = &f->list[0];
         uint32_t heard = passed(f) & told & p->voters;

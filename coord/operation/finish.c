@@ -3,8 +3,7 @@
 #include "coord/operation/phases.h"
 
 enum {
-    RUN_FROM_BALLOTS = SHERD_ENTRIES_MAX / 2, /* shown by all: a node may be half full */
-    SERVER_TURN_US = 250 * MS, /* a writer keeps still so long, or it would outbid the server */
+    WHOLE_FROM_BALLOTS = SHERD_ENTRIES_MAX / 2, /* shown by all: a node may be half full */
 };
 
 /* `max`: the highest ballot that a node refused it for. Where the read before heard no write
@@ -45,6 +44,12 @@ static bool ends_future_transaction(const struct sherd_turn *t)
     return sherd_decision_is_shut_in_future(t->op->key, t->op->shut_clock, t->env->wall_ms);
 }
 
+/* Nobody waits for it. Only all members can show that a write is complete, and needs no proposal. */
+static bool is_sweep(const struct sherd_operation *op)
+{
+    return op->goal == SHERD_GOAL_FINISH && !op->is_asked && !op->gives_way;
+}
+
 static struct sherd_ballot draw_ballot(struct sherd_turn *t)
 {
     const struct sherd_operation *op = t->op;
@@ -68,7 +73,8 @@ void sherd_op_promise(struct sherd_turn *t)
     op->phase = SHERD_PHASE_PROMISING;
     op->round++;
     op->finisher.partition = op->partition;
-    op->finisher.ask_all = sherd_op_wants_all_shards(op);
+    op->finisher.ask_all = sherd_op_wants_all_shards(op) || op->recodes || is_sweep(op);
+    op->revives = false;
     op->finisher.is_only_try = is_only_try(op);
     if (op->shut_clock != 0) aim_above_shut(op);
     if (!sherd_op_raise_above(t, op->above) && !ends_future_transaction(t)) {
@@ -109,9 +115,10 @@ static bool has_min_shards(const struct sherd_operation *op)
 {
     uint8_t need = sherd_op_min_shards(op);
 
-    return sherd_partition_quorum(op->partition).q >= need ||
-           sherd_slots_count(op->partition->voters & (op->held | op->finisher.choice.shards)) >=
-               need;
+    uint8_t least = op->chosen.epoch == op->partition->epoch ? sherd_partition_quorum(op->partition).q : op->partition->k;
+
+    return least >= need ||
+           sherd_slots_count(sherd_partition_counted(op->partition) & op->held) >= need;
 }
 
 void sherd_op_on_buried(struct sherd_turn *t)
@@ -153,31 +160,43 @@ static void after_finish(struct sherd_turn *t)
     }
 }
 
-/* Attempts to finish one version must not use up the room that those of the next will need. */
-static bool needs_run(const struct sherd_operation *op)
-{
-    if (sherd_ballot_is_zero(op->version)) return false; /* a new one stands for nothing else */
-    return op->crowded || op->finisher.answers.count >= RUN_FROM_BALLOTS;
-}
-
-/* PREPAREs what stands at the promised ballot: an old version again, or a tombstone where there is
- * none, or the marker of a loss. */
+/* PREPAREs op->writer.meta at the promised ballot. */
 void sherd_op_propose(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
-    struct sherd_meta meta = op->found;
 
-    meta.flags &= (uint8_t) ~(SHERD_META_CONDITIONAL | SHERD_META_RUN | SHERD_META_PROVISIONAL);
-    if (needs_run(op)) meta.flags |= SHERD_META_RUN;
-    if (sherd_meta_is_absent(&meta, t->env->wall_ms))
-        meta.flags = (uint8_t)((meta.flags & ~SHERD_META_LOST) | SHERD_META_TOMBSTONE);
-    op->found = meta;
     op->phase = SHERD_PHASE_PROPOSING;
     op->writer.conditional = false;
     op->writer.finishes = true;
+    if (sherd_ballot_is_zero(op->version) || op->revives) op->version = op->finisher.ballot;
+    sherd_op_begin_writer(t, op->finisher.ballot, op->version);
+}
+
+static uint32_t choose_members(struct sherd_turn *t)
+{
+    struct sherd_operation *op = t->op;
+
     op->writer.from_reserve = true;
-    if (sherd_ballot_is_zero(op->version)) op->version = op->finisher.ballot;
-    sherd_op_begin_writer(t, op->finisher.ballot, op->version, &meta);
+    return sherd_op_choose_members(t, op->finisher.answers.heard, sherd_op_least_voters(op, 0));
+}
+
+/* Proposes what stands: an old version again, or a tombstone where there is none, or the marker of
+ * a loss. */
+static void propose_found(struct sherd_turn *t)
+{
+    struct sherd_operation *op = t->op;
+    struct sherd_meta *meta = &op->writer.meta;
+
+    if (sherd_meta_is_absent(&op->found, t->env->wall_ms)) sherd_meta_make_tombstone(&op->found);
+    *meta = op->found;
+    sherd_meta_strip_attempt(meta);
+    if (op->crowded || op->finisher.answers.count >= WHOLE_FROM_BALLOTS)
+        meta->flags |= SHERD_META_WHOLE;
+    sherd_op_name_members(op, choose_members(t), meta);
+    if (sherd_op_is_empty(t, meta))
+        sherd_op_propose(t);
+    else
+        sherd_op_encode_old(t, meta);
 }
 
 /* Whether the chosen value is still in doubt for the own attempt that must be buried. */
@@ -188,38 +207,32 @@ static bool needs_burial(const struct sherd_operation *op)
            sherd_ballot_compare(op->chosen, op->bury) < 0;
 }
 
-/* Whether the answers give all that is needed to hand `seen` to others. */
-static bool is_at_hand(const struct sherd_turn *t, const struct sherd_seen *seen)
+/* Whether a proposal would bring the chosen value back to the namespace's code. */
+static bool would_recode(struct sherd_turn *t, const struct sherd_seen *seen)
 {
-    const struct sherd_answers *a = &t->op->finisher.answers;
-    uint32_t pieces = 0;
+    const struct sherd_operation *op = t->op;
 
-    for (uint16_t i = 0; i < a->count; i++)
-        if (sherd_ballot_equal(a->seen[i].version, seen->version)) pieces |= a->seen[i].pieces;
-    return sherd_op_is_empty(t, &seen->meta) || sherd_slots_count(pieces) >= t->op->partition->k;
+    return op->recodes && seen && !op->crowded &&
+           sherd_partition_can_recode(op->partition, &seen->meta, t->env->wall_ms) &&
+           choose_members(t) == op->partition->voters;
 }
 
-/* A node that missed what is complete keeps everything older, and may have no room left for the
- * proposal that decides: it gets the complete version first, which takes the place of all that. */
-static bool make_room(struct sherd_turn *t, const struct sherd_seen *settled)
+/* Puts a lost value in the place of its marker, if it has enough shards again. That is a change
+ * which watchers must hear of, so it gets a new version. */
+static bool try_revival(struct sherd_turn *t, const struct sherd_seen *marker)
 {
     struct sherd_operation *op = t->op;
-    uint32_t lacking = settled ? op->finisher.answers.heard & ~settled->holds : 0;
+    const struct sherd_seen *value =
+        op->recodes && marker ? sherd_choose_recovered(op->partition, &op->finisher.answers, marker) : NULL;
 
-    if (!op->crowded || lacking == 0 || !is_at_hand(t, settled)) return false;
-    if (sherd_op_is_limited(t)) { /* only nodes may INSERT */
-        op->crowded = false;
-        sherd_op_await_server(t, SHERD_PHASE_PROMISING, SERVER_TURN_US);
-        return true;
-    }
-    sherd_op_note_current(op, settled, t->env->wall_ms);
-    op->chosen = settled->ballot;
-    op->inserting = lacking;
-    op->making_room = true;
-    if (sherd_op_is_empty(t, &settled->meta))
-        sherd_op_send_inserts(t);
-    else
-        sherd_op_encode_old(t);
+    if (!value) return false;
+    op->revives = op->is_recoding = true;
+    op->version = value->version;
+    op->found = value->meta;
+    op->found.expires_ms = marker->meta.expires_ms;
+    if (op->found.flags & SHERD_META_LARGE)
+        op->found.uploader = sherd_meta_uploader(&value->meta, value->version);
+    propose_found(t);
     return true;
 }
 
@@ -240,7 +253,7 @@ static void on_promised(struct sherd_turn *t, bool clean)
             if (!is_last && t->env->now_us >= op->abort_at_us)
                 sherd_op_finish(t, SHERD_TIMEOUT); /* it would be aborted at once, and UNCERTAIN */
             else
-                sherd_op_write_at(t, op->finisher.ballot, true);
+                sherd_op_write_at(t, op->finisher.ballot);
             return;
         }
         if (is_last) {
@@ -248,22 +261,26 @@ static void on_promised(struct sherd_turn *t, bool clean)
             return;
         }
     }
-    if (make_room(t, settled)) return;
     if (settled)
         sherd_op_send_commit(t, settled->ballot, sherd_partition_holders(op->partition),
                              settled->holds);
-    if (clean && !needs_burial(op))
+
+    bool is_decided = clean && !needs_burial(op) && !sherd_choose_leaves_lock(&op->finisher.answers, seen);
+
+    if (is_decided && try_revival(t, seen)) return;
+    op->is_recoding = is_decided && would_recode(t, seen);
+    op->held = op->finisher.choice.shards | (seen ? seen->holds : 0);
+    if (is_decided && !op->is_recoding)
         after_finish(t);
-    else if (seen && !sherd_op_is_empty(t, &seen->meta))
-        sherd_op_encode_old(t);
     else
-        sherd_op_propose(t);
+        propose_found(t);
 }
 
 /* PROTOCOL 7.8: a version like any other; in a cache a miss. */
 static void lose(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
+    struct sherd_ballot transaction;
 
     op->promise_write = false; /* the promises are spent on this */
     op->version = SHERD_BALLOT_ZERO;
@@ -273,7 +290,10 @@ static void lose(struct sherd_turn *t)
     if (op->exists)
         op->found.expires_ms =
             sherd_choose_lost_until_ms(op->partition, &op->finisher.answers, &op->finisher.choice);
-    sherd_op_propose(t);
+    if (op->exists && op->finisher.choice.lacks_shards && !sherd_decision_parse(op->key, &transaction))
+        op->found.checksum = op->finisher.choice.seen->meta.checksum;
+    op->is_recoding = false;
+    propose_found(t);
 }
 
 /* A node with a newer map may have taken this write when the loss was accepted already, and then
@@ -372,12 +392,14 @@ void sherd_op_on_propose(struct sherd_turn *t)
     }
     if (w->verdict == SHERD_WRITER_RUNNING) return;
     if (w->verdict == SHERD_WRITER_COMPLETE) {
+        op->crowded = false;
         after_finish(t);
     } else { /* finishing is repeatable: the same version, under a higher ballot */
         if (w->reason == SHERD_REASON_UNDECIDED) op->crowded = true;
+        sherd_op_note_refusals(t);
         op->above = sherd_ballot_max(op->above, w->max);
-        if (w->stale | w->abort_stale)
-            sherd_op_refresh(t, SHERD_PHASE_PROMISING, w->stale | w->abort_stale);
+        if (sherd_writer_met_stale(w))
+            sherd_op_refresh(t, SHERD_PHASE_PROMISING, sherd_writer_met_stale(w));
         else
             on_refused(t, w->max, time_for_rivals_us(op));
     }

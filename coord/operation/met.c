@@ -3,7 +3,7 @@
 #include <stddef.h>
 
 enum { AWAY_FIRST_MS = 1000, AWAY_GROWTH = 4, AWAY_MAX_MS = 16000, DENIED_US = 30000000 };
-enum { QUEUE_US = 200000 };
+enum { QUEUE_US = 200000, REFUSAL_US = 1000000 };
 
 static struct sherd_meeting *find(struct sherd_met *met, struct sherd_ballot id)
 {
@@ -72,4 +72,30 @@ bool sherd_met_has_queue(const struct sherd_met *met, uint64_t key_hash, uint64_
     const struct sherd_met_queue *queue = met ? &met->queues[key_hash % SHERD_MET_QUEUES] : NULL;
 
     return queue && queue->key_hash == key_hash && now_us < queue->until_us;
+}
+
+struct sherd_shunned *sherd_met_find_refusal(struct sherd_met *met, struct sherd_shunned like,
+                                             uint64_t now_us)
+{
+    for (size_t i = 0; met && i < SHERD_MET_REFUSALS; i++) {
+        struct sherd_shunned *r = &met->refusals[i];
+
+        if (r->node == like.node && r->ns == like.ns && r->is_of_reserve == like.is_of_reserve &&
+            now_us < r->until_us)
+            return r;
+    }
+    return nullptr;
+}
+
+void sherd_met_note_refusal(struct sherd_met *met, struct sherd_shunned refusal, uint64_t now_us)
+{
+    if (!met) return;
+
+    struct sherd_shunned *place = sherd_met_find_refusal(met, refusal, now_us);
+    struct sherd_shunned *oldest = met->refusals;
+
+    for (size_t i = 1; i < SHERD_MET_REFUSALS; i++)
+        if (met->refusals[i].until_us < oldest->until_us) oldest = &met->refusals[i];
+    refusal.until_us = met->refusals_until_us = now_us + REFUSAL_US;
+    *(place ? place : oldest) = refusal;
 }

@@ -101,7 +101,7 @@ static void on_timer(struct sherd_turn *t)
     }
 }
 
-/* An answer to a writer's PREPARE or, with a round of its own, to its ABORT or COMMIT. */
+/* An answer to a writer's PREPARE or, with a round of its own, to its ABORT. */
 static void on_writer_answer(struct sherd_turn *t, uint8_t slot, const struct sherd_answer *a)
 {
     struct sherd_operation *op = t->op;
@@ -217,7 +217,6 @@ static void on_corrupt(struct sherd_turn *t)
 
     op->shards_are_old = false;
     op->inserting = 0;
-    op->making_room = false;
     if (sherd_op_wants_all_shards(op) && op->missed_shards)
         sherd_op_pause(t, resume); /* one of those may be the shard that would do */
     else if (++op->corrupt_reads >= CORRUPT_READS_MAX)

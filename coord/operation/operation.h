@@ -9,7 +9,8 @@
  *   UPDATE        READING --> COMPUTING --> WRITING with expect --> answer;  refused: READING again
  *                 (of a known version: COMPUTING first)
  *   FINISH        READING --> [PROMISING --> PROPOSING] --> done
- *   REPAIR        as FINISH, then INSERTING into every holder that lacks the value
+ *   REPAIR        as FINISH, then INSERTING into every holder that lacks the value. A dense one is
+ *                 proposed again under the namespace's code, once all its voters are there
  *                 (DAMAGED: all were heard, and their shards do not give its checksum)
  *   SHED          READING --> INSERTING, which sends SHED to the holders of parity --> done
  *   APPLY         sends ABORT to all holders, or COMMIT, which they answer (INSERTING) --> done
@@ -24,7 +25,7 @@
  * A list of effects never has messages of two rounds that want answers: between two attempts the
  * operation waits (at least until the next timer).
  *
- * What a write may say: OK only when q nodes (f with expect) accepted it; NO_QUORUM, FULL, CONFLICT
+ * What a write may say: OK only when all members of an attempt accepted it; NO_QUORUM, FULL, CONFLICT
  * or DENIED only when every attempt is proved dead; else UNCERTAIN. After a Finish that chose a
  * ballot below the attempt's and buried it, the attempt is dead too: had anybody finished it
  * before, what was chosen would be higher; after the proposal is complete nobody can any more. The
@@ -44,8 +45,8 @@ enum sherd_goal {
     SHERD_GOAL_UPDATE, /* a new value that depends on the current one: compare-and-set and the rest
                         */
     SHERD_GOAL_FINISH, /* decide what is undecided */
-    SHERD_GOAL_REPAIR, /* ... and give every holder its shard. FULL: q voters have theirs,
-                          committed, and the others no room */
+    SHERD_GOAL_REPAIR, /* ... and give every holder its shard. FULL: enough voters have theirs,
+                          committed, and the others have no room; or it is still dense */
     SHERD_GOAL_SHED,   /* let go the parity shards of what all hold (PROTOCOL 8); else CONFLICT */
     SHERD_GOAL_APPLY,  /* tell all holders what became of a transaction (PROTOCOL 6) */
 };
@@ -132,7 +133,7 @@ struct sherd_operation {
     bool is_unsized;   /* SET of a chunk: with SHERD_UNSIZED */
     bool is_asked;   /* FINISH: a client waits for it, so a transaction has no more time than with a
                         read */
-    bool ack_quorum; /* answer at q ACKs, not when every reachable voter has answered */
+    bool ack_quorum; /* a set may be LENIENT, and is answered as soon as it is complete */
     uint64_t tag;    /* request ids are tag | round; the low 16 bits of it are 0, the rest is not */
     struct sherd_bytes key; /* borrowed until DONE */
     uint64_t key_hash;
@@ -171,6 +172,7 @@ struct sherd_operation {
     uint32_t held;               /* after a write: slots that are known to hold it */
     struct sherd_ballot blocker; /* RESOLVE: the transaction that is in the way ... */
     uint8_t asking;              /* ... enum sherd_asking: it is ended if it has had its time */
+    uint8_t cut_k;               /* ENCODE_NEW, ENCODE_OLD: the data shards to be made */
     bool shards_are_old;         /* PREPARE and INSERT carry what ENCODE_OLD made */
     const struct sherd_map *map; /* bound to; NULL before START */
     const struct sherd_partition *partition;
@@ -178,14 +180,14 @@ struct sherd_operation {
     /* The machine's own. */
     uint8_t phase, resume;
     uint8_t k, m;                  /* the code under which it began; 0: it has met none */
-    uint16_t round, prepare_round; /* they differ once a writer's ABORT or COMMIT is out */
+    uint16_t round, prepare_round; /* they differ once a writer's ABORT is out */
     uint16_t pause_ms;             /* the last one under this map; 0: none */
     bool is_room_coming;           /* a node that refused for lack of space is making some */
     uint8_t attempts, damaged_attempts, quick_retries, possible_reads, overtaken_reads,
         corrupt_reads, retries_in_turn;
     bool alive;   /* an own attempt may still take effect */
     bool unread;  /* what is to be replaced is `expected`, and was not read */
-    bool encoded; /* ENCODE_NEW was done for this meta */
+    uint8_t encoded_k; /* with which ENCODE_NEW was done for this meta; 0: it was not */
     bool answered;
     bool was_outvoted;   /* the own attempt never was complete under its own ballot */
     bool is_contended;   /* other clients compete for the key, so it takes turns with them */
@@ -196,7 +198,9 @@ struct sherd_operation {
     bool asked_map;      /* whether a newer one takes the loss of the partition back */
     bool was_denied;     /* some node has refused one of its requests for lack of rights */
     bool crowded;        /* some node has no room left for what is proposed to finish */
-    bool making_room;    /* INSERTING is for that, and PROMISING follows */
+    bool recodes;        /* REPAIR: a Finish was begun, as the value is dense or no longer lost */
+    bool revives;        /* ... and proposes the value that was lost */
+    bool is_recoding;    /* ... and the present proposal has no other reason */
     uint64_t blocked_us; /* since when `blocker` is */
     struct sherd_ballot lost_transaction; /* whose decision is lost: so is what it wrote */
     uint64_t resolve_version;             /* of the map when `blocker` was last asked about */
@@ -206,7 +210,7 @@ struct sherd_operation {
     struct sherd_ballot chosen; /* ballot that the last Finish chose */
     struct sherd_ballot commit_ballot;
     uint32_t commit_mask;
-    uint32_t blank; /* with `must_finish`: slots where the last read found nothing of a value */
+    uint32_t blank; /* with `must_finish`: slots where the last read did not find what it chose */
     uint32_t inserting, insert_failed;
     uint32_t insert_full; /* of those that failed: for want of room */
     uint64_t abort_at_us, phase_due_us;
@@ -234,7 +238,7 @@ static inline void sherd_operation_address(const struct sherd_effect *effect, ui
                                            struct sherd_request *r)
 {
     r->slot = slot;
-    r->flags &= (uint8_t)~SHERD_WITH_SHARD;
+    r->flags &= (uint16_t)~SHERD_WITH_SHARD;
     if (sherd_slots_has(effect->with_shard, slot)) r->flags |= SHERD_WITH_SHARD;
 }
 

@@ -2,6 +2,7 @@
  *   operation.c  events to phases
  *   read.c       READING, and giving a value to those that lack it
  *   write.c      WRITING
+ *   members.c    whom a write is sent to
  *   finish.c     PROMISING, PROPOSING
  *   recall.c     RECALLING
  *   queue.c      QUEUEING
@@ -72,14 +73,25 @@ void sherd_op_send_commit(struct sherd_turn *t, struct sherd_ballot ballot, uint
 /* To the slots in op->inserting, which answer. */
 void sherd_op_send_to_inserting(struct sherd_turn *t, enum sherd_message_kind message);
 void sherd_op_send_inserts(struct sherd_turn *t);
-void sherd_op_encode_old(struct sherd_turn *t);
+void sherd_op_encode_old(struct sherd_turn *t, const struct sherd_meta *as);
 void sherd_op_on_read(struct sherd_turn *t);
 void sherd_op_on_insert(struct sherd_turn *t, uint32_t done, uint32_t failed);
+/* How many members an attempt needs that must reach `min_shards` nodes. */
+uint8_t sherd_op_least_voters(const struct sherd_operation *op, uint8_t min_shards);
+/* The members of the next attempt, by op->writer.from_reserve: all voters, but for those that would
+ * hold it up and are not needed. `heard`: slots that have just answered. */
+uint32_t sherd_op_choose_members(const struct sherd_turn *t, uint32_t heard, uint8_t least);
+/* Puts them into the meta, with the code that they allow. */
+void sherd_op_name_members(const struct sherd_operation *op, uint32_t members,
+                           struct sherd_meta *meta);
+/* After an attempt has failed: spares the client's other writes the same refusals. */
+void sherd_op_note_refusals(struct sherd_turn *t);
+/* With op->writer.meta. */
 void sherd_op_begin_writer(struct sherd_turn *t, struct sherd_ballot ballot,
-                           struct sherd_ballot version, const struct sherd_meta *meta);
-void sherd_op_write_at(struct sherd_turn *t, struct sherd_ballot ballot, bool promised);
+                           struct sherd_ballot version);
+void sherd_op_write_at(struct sherd_turn *t, struct sherd_ballot ballot);
 void sherd_op_write(struct sherd_turn *t);
-/* Gives the ABORT or COMMIT that a writer has just asked for a round of its own: its answers prove
+/* Gives the ABORT that a writer has just asked for a round of its own: its answers prove
  * other things than the answers to the PREPARE that may still come. */
 void sherd_op_part_rounds(struct sherd_operation *op);
 void sherd_op_on_write(struct sherd_turn *t);

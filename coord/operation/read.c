@@ -36,7 +36,6 @@ void sherd_op_note_current(struct sherd_operation *op, const struct sherd_seen *
     op->exists = seen && !sherd_meta_is_absent(&seen->meta, wall_ms);
     op->version = seen ? seen->version : SHERD_BALLOT_ZERO;
     op->found = seen ? seen->meta : (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
-    op->found.flags &= (uint8_t)~SHERD_META_RUN;
 }
 
 void sherd_op_deliver(struct sherd_turn *t)
@@ -72,7 +71,7 @@ static void compute(struct sherd_turn *t)
     }
     op->expect = op->version; /* also of a tombstone: see participant.c */
     op->expect_epoch = op->partition->epoch;
-    op->encoded = false;
+    op->encoded_k = 0;
     op->phase = SHERD_PHASE_COMPUTING;
     op->phase_due_us = UINT64_MAX;
     sherd_effects_add(t->out, (struct sherd_effect){.kind = SHERD_EFFECT_COMPUTE});
@@ -123,12 +122,42 @@ void sherd_op_send_inserts(struct sherd_turn *t)
     sherd_op_send_to_inserting(t, SHERD_INSERT);
 }
 
-void sherd_op_encode_old(struct sherd_turn *t)
+void sherd_op_encode_old(struct sherd_turn *t, const struct sherd_meta *as)
 {
+    t->op->cut_k = sherd_meta_k(as, t->op->k);
     t->op->phase = SHERD_PHASE_ENCODING;
     t->op->phase_due_us = UINT64_MAX;
     t->op->shards_are_old = true;
     sherd_effects_add(t->out, (struct sherd_effect){.kind = SHERD_EFFECT_ENCODE_OLD});
+}
+
+static void finish_what_is_shown(struct sherd_turn *t);
+
+/* Whether the value stands as safely as a LENIENT one, and cannot be brought further. */
+static bool lacks_only_room(const struct sherd_operation *op)
+{
+    return op->goal == SHERD_GOAL_REPAIR && op->insert_failed == op->insert_full &&
+           sherd_quorum_spares_full(sherd_partition_quorum(op->partition),
+                                    op->partition->voters & op->insert_failed, false);
+}
+
+static bool is_recovered(const struct sherd_operation *op)
+{
+    return sherd_choose_recovered(op->partition, &op->reader.answers, op->reader.choice.seen);
+}
+
+static void end_inserting(struct sherd_turn *t)
+{
+    const struct sherd_operation *op = t->op;
+    bool is_dense = op->goal == SHERD_GOAL_REPAIR &&
+                    sherd_partition_can_recode(op->partition, &op->found, t->env->wall_ms);
+
+    if (op->goal == SHERD_GOAL_REPAIR && is_recovered(op))
+        sherd_op_finish(t, SHERD_NO_QUORUM); /* its Finish did not hear of all the shards */
+    else if (op->insert_failed == 0)
+        sherd_op_finish(t, is_dense ? SHERD_FULL : SHERD_OK);
+    else
+        sherd_op_finish(t, lacks_only_room(op) ? SHERD_FULL : SHERD_NO_QUORUM);
 }
 
 /* Gives the complete value to every holder that answered and lacks it. */
@@ -144,6 +173,12 @@ static void repair(struct sherd_turn *t)
         sherd_op_finish(t, SHERD_OK);
         return;
     }
+    if (!op->recodes && ((heard == meant &&
+        sherd_partition_can_recode(op->partition, &seen->meta, t->env->wall_ms)) || is_recovered(op))) {
+        op->recodes = true;
+        finish_what_is_shown(t);
+        return;
+    }
     sherd_op_note_current(op, seen, t->env->wall_ms);
     op->chosen = seen->ballot;
     op->held = seen->holds;
@@ -153,11 +188,11 @@ static void repair(struct sherd_turn *t)
     if (!sherd_op_is_empty(t, &seen->meta)) op->inserting |= heard & ~seen->shards & ~seen->shed;
     op->insert_failed = meant & ~heard;
     if (op->inserting == 0)
-        sherd_op_finish(t, op->insert_failed ? SHERD_NO_QUORUM : SHERD_OK);
+        end_inserting(t);
     else if (sherd_op_is_empty(t, &seen->meta))
         sherd_op_send_inserts(t);
     else
-        sherd_op_encode_old(t);
+        sherd_op_encode_old(t, &seen->meta);
 }
 
 /* If a slot is vacant, or lacks the value, the k data shards may not all exist. */
@@ -170,7 +205,7 @@ static void shed(struct sherd_turn *t)
     uint32_t data = sherd_slots_below(op->partition->k);
 
     if (!seen || choice->passed_over || !sherd_ballot_equal(seen->version, op->expected) ||
-        sherd_op_is_empty(t, &seen->meta) || seen->committed != all ||
+        sherd_op_is_empty(t, &seen->meta) || seen->committed != all || seen->meta.k != 0 ||
         (data & ~seen->shards) != 0) {
         sherd_op_finish(t, SHERD_CONFLICT);
         return;
@@ -204,16 +239,8 @@ static bool has_more_to_decide(const struct sherd_operation *op)
     if (op->gives_way && choice->seen) return false;
     /* A decision may be on its way, and no reader would bury it. */
     if (op->is_asked && sherd_decision_parse(op->key, &transaction)) return false;
+    if (op->goal == SHERD_GOAL_FINISH && sherd_choose_leaves_lock(&op->reader.answers, choice->seen)) return true;
     return choice->passed_over || op->shut_clock != 0;
-}
-
-static uint32_t blank_slots(const struct sherd_answers *a)
-{
-    uint32_t slots = a->heard;
-
-    for (uint16_t i = 0; i < a->count; i++)
-        slots &= ~a->seen[i].holds;
-    return slots;
 }
 
 static void on_read_complete(struct sherd_turn *t)
@@ -244,7 +271,7 @@ static void on_read_complete(struct sherd_turn *t)
             finish_what_is_shown(t);
             break;
         }
-        op->blank = op->must_finish && choice->seen ? blank_slots(&op->reader.answers) : 0;
+        op->blank = op->must_finish && choice->seen ? op->reader.answers.heard & ~choice->seen->holds : 0;
         sherd_op_note_current(op, choice->seen, t->env->wall_ms);
         compute(t);
         break;
@@ -310,15 +337,6 @@ void sherd_op_on_read(struct sherd_turn *t)
     }
 }
 
-/* Whether the value stands as one that was acknowledged at q, and cannot be brought further. */
-static bool lacks_only_room(const struct sherd_operation *op)
-{
-    uint8_t holding = sherd_slots_count(op->partition->voters & ~op->insert_failed);
-
-    return op->goal == SHERD_GOAL_REPAIR && op->insert_failed == op->insert_full &&
-           holding >= sherd_partition_quorum(op->partition).q;
-}
-
 void sherd_op_on_insert(struct sherd_turn *t, uint32_t done, uint32_t failed)
 {
     struct sherd_operation *op = t->op;
@@ -326,13 +344,5 @@ void sherd_op_on_insert(struct sherd_turn *t, uint32_t done, uint32_t failed)
     op->held |= op->inserting & done;
     op->insert_failed |= op->inserting & failed;
     op->inserting &= ~(done | failed);
-    if (op->inserting != 0) return;
-    if (op->making_room) {
-        op->making_room = false;
-        sherd_op_wait(t, SHERD_PHASE_PROMISING, 1);
-    } else if (op->insert_failed == 0) {
-        sherd_op_finish(t, SHERD_OK);
-    } else {
-        sherd_op_finish(t, lacks_only_room(op) ? SHERD_FULL : SHERD_NO_QUORUM);
-    }
+    if (op->inserting == 0) end_inserting(t);
 }

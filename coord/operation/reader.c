@@ -122,12 +122,18 @@ static void end(struct sherd_reader *r, enum sherd_reader_verdict verdict)
     r->due_us = UINT64_MAX;
 }
 
+/* How many shards the chosen value needs. */
+static uint8_t k_of(const struct sherd_reader *r)
+{
+    return sherd_meta_k(&r->choice.seen->meta, r->partition->k);
+}
+
 static bool has_pieces(const struct sherd_reader *r, const struct sherd_env *env)
 {
     const struct sherd_seen *seen = r->choice.seen;
 
     return !r->want_value || !seen || sherd_meta_is_empty(&seen->meta, env->wall_ms) ||
-           sherd_slots_count(r->choice.pieces) >= r->partition->k;
+           sherd_slots_count(r->choice.pieces) >= k_of(r);
 }
 
 /* The chosen value is complete, but fewer than k shards are at hand: ask holders for the rest. Who
@@ -143,8 +149,8 @@ static bool ask_for_shards(struct sherd_reader *r, const struct sherd_env *env,
     uint8_t have = (uint8_t)(sherd_slots_count(at_hand) + sherd_slots_count(pending));
     uint32_t more;
 
-    if (have >= r->partition->k) return true;
-    more = pick(r, from, (uint8_t)(r->partition->k - have), env);
+    if (have >= k_of(r)) return true;
+    more = pick(r, from, (uint8_t)(k_of(r) - have), env);
     if (more == 0) return pending != 0;
     r->again |= more & r->wanted;
     ask(r, more, more, out);
@@ -200,7 +206,7 @@ static enum sherd_reader_verdict doubt(const struct sherd_reader *r)
 
     if (r->choice.verdict == SHERD_CHOICE_WAIT && !needs_finish(r)) return SHERD_READER_AGAIN;
     if (!seen || seen->committed == 0) return SHERD_READER_POSSIBLE;
-    if (sherd_slots_count(seen->holds) < r->partition->k) return SHERD_READER_OVERTAKEN;
+    if (sherd_slots_count(seen->holds) < k_of(r)) return SHERD_READER_OVERTAKEN;
     if (r->choice.verdict == SHERD_CHOICE_LOST && r->met_damage) return SHERD_READER_AGAIN;
     return SHERD_READER_POSSIBLE;
 }

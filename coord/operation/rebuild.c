@@ -40,6 +40,7 @@ enum sherd_rebuild_need sherd_rebuild_need_of(const struct sherd_partition *p,
     }
     if (can_wait(a, &choice)) return SHERD_REBUILD_TRY;
     if (choice.verdict != SHERD_CHOICE_COMPLETE) return SHERD_REBUILD_REPAIR;
+    if (choice.seen && sherd_choose_recovered(p, a, choice.seen)) return SHERD_REBUILD_REPAIR;
     *complete = choice.seen;
     return choice.seen ? SHERD_REBUILD_SHARD : SHERD_REBUILD_NOTHING;
 }
@@ -48,9 +49,11 @@ bool sherd_rebuild_is_stale(const struct sherd_partition *p, const struct sherd_
                             const struct sherd_seen *seen, uint8_t slot)
 {
     if (!sherd_slots_has(seen->holds, slot) || seen->ballot.epoch >= p->epoch) return false;
-    for (const struct sherd_seen *other = a->seen; other < a->seen + a->count; other++)
-        if ((other->holds & p->voters) != 0 && sherd_ballot_equal(other->version, seen->version) &&
-            other->meta.checksum == seen->meta.checksum)
+    for (const struct sherd_seen *other = a->seen; other < a->seen + a->count; other++) {
+        if ((other->holds & p->voters) == 0) continue;
+        if (sherd_ballot_equal(other->version, seen->version) && other->meta.checksum == seen->meta.checksum)
             return false;
+        if (other < seen && sherd_meta_is_remnant(&seen->meta, &other->meta)) return false;
+    }
     return true;
 }

@@ -3,6 +3,7 @@
 #define SHERD_COORD_OPERATION_REBUILD_H
 
 #include "coord/operation/choose.h"
+#include "coord/wire/message.h"
 
 enum sherd_rebuild_need {
     SHERD_REBUILD_NOTHING,
@@ -20,5 +21,20 @@ enum sherd_rebuild_need sherd_rebuild_need_of(const struct sherd_partition *p,
  * Enough voters must have been heard to meet every complete write. */
 bool sherd_rebuild_is_stale(const struct sherd_partition *p, const struct sherd_answers *a,
                             const struct sherd_seen *seen, uint8_t slot);
+
+/* The INSERT that offers a retained entry as a remnant, without its epoch and slot. */
+static inline struct sherd_request sherd_rebuild_offer_of(struct sherd_bytes key,
+                                                           const struct sherd_entry *e)
+{
+    return (struct sherd_request){.kind = SHERD_INSERT,
+                                  .flags = SHERD_FROM_RESERVE | SHERD_SALVAGING,
+                                  .key = key,
+                                  .ballot = e->ballot,
+                                  .version = e->version,
+                                  .meta = e->meta,
+                                  .crc = e->crc,
+                                  .shard = e->shard,
+                                  .shard_frame = -1};
+}
 
 #endif

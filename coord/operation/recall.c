@@ -29,33 +29,46 @@ void sherd_op_recall(struct sherd_turn *t)
     sherd_effects_send(t->out, SHERD_RECALL, op->partition->voters, 0);
 }
 
-/* The most voters that can hold one proposal, if those in `unknown` hold every one. */
-static uint32_t most_holders(const struct sherd_answers *proposals, uint32_t unknown)
+static uint32_t members_of(const struct sherd_operation *op, const struct sherd_seen *proposal)
 {
-    uint32_t most = unknown;
+    return op->partition->voters & ~proposal->meta.left_out;
+}
 
-    for (uint16_t i = 0; i < proposals->count; i++) {
-        uint32_t slots = proposals->seen[i].holds | unknown;
+/* Returns the members of a proposal that all of them have accepted, if they are enough; or 0. */
+static uint32_t find_complete(const struct sherd_operation *op)
+{
+    const struct sherd_answers *all = &op->recall.proposals;
 
-        if (sherd_slots_count(slots) > sherd_slots_count(most)) most = slots;
-    }
-    return most;
+    for (const struct sherd_seen *p = all->seen; p < all->seen + all->count; p++)
+        if ((members_of(op, p) & ~p->holds) == 0 &&
+            sherd_slots_count(members_of(op, p)) >= sherd_op_min_shards(op))
+            return members_of(op, p);
+    return 0;
+}
+
+/* The voters whose answers are not whole may hold any proposal, also one that nobody has named. */
+static bool may_any_be_complete(const struct sherd_operation *op)
+{
+    const struct sherd_answers *all = &op->recall.proposals;
+
+    for (const struct sherd_seen *p = all->seen; p < all->seen + all->count; p++)
+        if ((members_of(op, p) & op->recall.whole & ~p->holds) == 0) return true;
+    return sherd_slots_count(op->partition->voters & ~op->recall.whole) >=
+           sherd_partition_quorum(op->partition).q;
 }
 
 static void look(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
     const struct sherd_recall *recall = &op->recall;
-    uint8_t q = sherd_partition_quorum(op->partition).q;
-    uint32_t sure = most_holders(&recall->proposals, 0);
-    uint32_t possible = most_holders(&recall->proposals, op->partition->voters & ~recall->whole);
+    uint32_t sure = find_complete(op);
 
-    if (sherd_slots_count(sure) >= q && sherd_slots_count(sure) >= sherd_op_min_shards(op)) {
+    if (sure != 0) {
         op->alive = false;
         op->version = op->attempt;
         op->held = sure;
         sherd_op_finish(t, SHERD_OK);
-    } else if (op->was_outvoted && sherd_slots_count(possible) < q) {
+    } else if (op->was_outvoted && !may_any_be_complete(op)) {
         sherd_op_on_buried(t);
     } else if (recall->awaited == 0) {
         sherd_op_finish(t, SHERD_UNCERTAIN);

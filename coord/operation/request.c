@@ -21,11 +21,11 @@ static void fill_prepare(const struct sherd_operation *op, struct sherd_request 
     out->home = op->home;
     bool has_expect = w->conditional || w->finishes;
     out->flags =
-        (uint8_t)((has_expect ? SHERD_WITH_EXPECT : 0) |
+        (uint16_t)((has_expect ? SHERD_WITH_EXPECT : 0) |
                   (w->from_reserve ? SHERD_FROM_RESERVE : 0) | (w->finishes ? SHERD_ONE_SHOT : 0) |
                   (w->conditional && op->unread ? SHERD_UNREAD : 0) |
                   (w->conditional && !op->exists ? SHERD_READ_ABSENT : 0) |
-                  (op->is_unsized ? SHERD_UNSIZED : 0));
+                  (op->is_unsized ? SHERD_UNSIZED : 0) | (op->is_recoding ? SHERD_RECODES : 0));
 }
 
 static void fill_insert(const struct sherd_operation *op, struct sherd_request *out)
@@ -33,7 +33,7 @@ static void fill_insert(const struct sherd_operation *op, struct sherd_request *
     out->ballot = op->chosen;
     out->version = op->version;
     out->meta = op->found;
-    out->since = (op->making_room ? &op->finisher.answers : &op->reader.answers)->confirmed_least;
+    out->since = op->reader.answers.confirmed_least;
     out->flags = SHERD_COMMITTED | SHERD_FROM_RESERVE;
 }
 

@@ -10,17 +10,18 @@ enum {
 };
 
 void sherd_op_begin_writer(struct sherd_turn *t, struct sherd_ballot ballot,
-                           struct sherd_ballot version, const struct sherd_meta *meta)
+                           struct sherd_ballot version)
 {
     struct sherd_operation *op = t->op;
     struct sherd_writer *w = &op->writer;
 
     w->ballot = ballot;
     w->version = version;
-    w->meta = *meta;
     w->expect = w->finishes ? sherd_finisher_kept(&op->finisher) : op->expect;
     w->is_provisional = op->is_provisional && !w->finishes;
     w->min_shards = w->finishes ? 0 : sherd_op_min_shards(op);
+    w->least = sherd_op_least_voters(op, w->min_shards);
+    w->counted = sherd_partition_counted(op->partition);
     w->quorum = sherd_partition_quorum(op->partition);
     w->voters = op->partition->voters;
     w->holders = sherd_partition_holders(op->partition);
@@ -32,11 +33,32 @@ void sherd_op_begin_writer(struct sherd_turn *t, struct sherd_ballot ballot,
     op->phase_due_us = w->due_us;
 }
 
-/* An own attempt at `ballot`, which a quorum promised before if `promised`. */
-void sherd_op_write_at(struct sherd_turn *t, struct sherd_ballot ballot, bool promised)
+/* The fewest voters that an own attempt needs, promised or not. */
+static uint8_t least_voters(const struct sherd_operation *op)
+{
+    return sherd_op_least_voters(op, sherd_op_min_shards(op));
+}
+
+static uint32_t choose_own_members(struct sherd_turn *t, uint32_t heard)
 {
     struct sherd_operation *op = t->op;
-    struct sherd_meta meta = op->meta;
+
+    op->writer.from_reserve = (op->meta.flags & SHERD_META_TOMBSTONE) || op->frees_room;
+    return sherd_op_choose_members(t, heard, least_voters(op));
+}
+
+static bool may_be_lenient(const struct sherd_operation *op, uint32_t members)
+{
+    return op->ack_quorum && op->goal == SHERD_GOAL_SET && op->own_clock == 0 &&
+           members == op->partition->voters &&
+           sherd_quorum_allows_lenient(sherd_partition_quorum(op->partition));
+}
+
+static void write_to(struct sherd_turn *t, uint32_t members, struct sherd_ballot ballot,
+                     bool promised)
+{
+    struct sherd_operation *op = t->op;
+    struct sherd_meta *meta = &op->writer.meta;
 
     SHERD_ASSERT(!op->promise_write); /* else a Finish without room would call this attempt dead */
     if (op->before_clock != 0 && ballot.clock >= op->before_clock) {
@@ -46,35 +68,31 @@ void sherd_op_write_at(struct sherd_turn *t, struct sherd_ballot ballot, bool pr
     op->phase = SHERD_PHASE_WRITING;
     op->writer.conditional = op->goal == SHERD_GOAL_UPDATE && !promised;
     op->writer.finishes = false;
-    op->writer.from_reserve = (meta.flags & SHERD_META_TOMBSTONE) || op->frees_room;
-    if (op->writer.conditional) meta.flags |= SHERD_META_CONDITIONAL;
-    if (op->is_provisional) meta.flags |= SHERD_META_PROVISIONAL;
+    *meta = op->meta;
+    sherd_op_name_members(op, members, meta);
+    if (op->writer.conditional) meta->flags |= SHERD_META_CONDITIONAL;
+    if (op->is_provisional) meta->flags |= SHERD_META_PROVISIONAL;
+    if (may_be_lenient(op, members)) meta->flags |= SHERD_META_LENIENT;
     op->attempt = ballot;
     op->attempt_us = t->env->now_us;
     op->alive = !op->is_provisional;
     op->shards_are_old = false;
-    if (!op->encoded && !sherd_meta_is_bare(&meta))
+    op->cut_k = sherd_meta_k(meta, op->k);
+    if (op->encoded_k != op->cut_k && !sherd_meta_is_bare(meta))
         sherd_effects_add(t->out, (struct sherd_effect){.kind = SHERD_EFFECT_ENCODE_NEW});
-    op->encoded = true;
-    sherd_op_begin_writer(t, ballot, ballot, &meta);
+    op->encoded_k = op->cut_k;
+    sherd_op_begin_writer(t, ballot, ballot);
 }
 
-/* The fewest voters that an attempt needs, promised or not. */
-static uint8_t least_voters(const struct sherd_operation *op)
+/* An own attempt at `ballot`, which a quorum has promised. */
+void sherd_op_write_at(struct sherd_turn *t, struct sherd_ballot ballot)
 {
-    struct sherd_quorum quorum = sherd_partition_quorum(op->partition);
-    uint8_t holders = sherd_slots_count(sherd_partition_holders(op->partition));
-    uint8_t least = op->is_provisional ? sherd_quorum_of_lock(quorum, holders) : quorum.q;
-    uint8_t min_shards = sherd_op_min_shards(op);
-
-    return least > min_shards ? least : min_shards;
+    write_to(t, choose_own_members(t, t->op->finisher.answers.heard), ballot, true);
 }
 
 void sherd_op_write(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
-    struct sherd_quorum quorum;
-    uint8_t reachable;
 
     sherd_op_bind(t);
     if (sherd_op_meets_loss(t, SHERD_PHASE_WRITING)) return;
@@ -90,12 +108,14 @@ void sherd_op_write(struct sherd_turn *t)
         sherd_op_refresh(t, SHERD_PHASE_WRITING, 0);
         return;
     }
-    reachable = sherd_slots_count(op->partition->voters & t->env->reachable);
-    quorum = sherd_partition_quorum(op->partition);
-    /* A node that has not heard of the user's rights yet may keep f voters from acknowledging. */
-    bool may_be_denied_f = quorum.f > quorum.q && sherd_op_is_limited(t);
+
+    uint32_t members = choose_own_members(t, 0), counted = sherd_partition_counted(op->partition);
+    /* A voter that has missed the value may be unable to tell that it has nothing newer. */
+    bool needs_promises = sherd_slots_count(members) < sherd_partition_quorum(op->partition).f ||
+                          (members & op->blank) != 0;
+
     /* A PROMISE comes first, and needs what was read. */
-    if (op->unread && (reachable < quorum.f || may_be_denied_f)) {
+    if (op->unread && needs_promises) {
         sherd_op_wait(t, SHERD_PHASE_READING, 1);
         return;
     }
@@ -105,27 +125,23 @@ void sherd_op_write(struct sherd_turn *t)
         sherd_op_wait(t, SHERD_PHASE_READING, 1);
         return;
     }
-    if (sherd_slots_count(op->partition->voters) < sherd_op_min_shards(op)) {
+    if (sherd_slots_count(counted) < sherd_op_min_shards(op)) {
         /* Nothing is sent, so no answer would tell of a newer map with more voters. */
         sherd_op_refresh(t, SHERD_PHASE_WRITING, 0);
         return;
     }
-    if (reachable < least_voters(op)) {
+    if (sherd_slots_count(op->partition->voters & t->env->reachable) < least_voters(op) ||
+        sherd_slots_count(counted & t->env->reachable) < sherd_op_min_shards(op)) {
         /* Nothing is sent that could only become uncertain. */
         sherd_op_pause(t, SHERD_PHASE_WRITING);
         return;
     }
-    /* One bad link may do; or a voter that has missed the value, and cannot tell that from a
-     * tombstone that it forgot (meets_expect). */
-    uint32_t willing = op->partition->voters & t->env->reachable & ~op->blank;
-    bool may_miss_f =
-        sherd_slots_count(willing) < quorum.f || op->damaged_attempts > 0 || may_be_denied_f;
-    if (op->promises_first || (op->goal == SHERD_GOAL_UPDATE && may_miss_f)) {
+    if (op->promises_first || (op->goal == SHERD_GOAL_UPDATE && needs_promises)) {
         op->promise_write = true;
         sherd_op_promise(t);
         return;
     }
-    sherd_op_write_at(t, sherd_op_own_ballot(t), false);
+    write_to(t, members, sherd_op_own_ballot(t), false);
 }
 
 static uint64_t room_backoffs(const struct sherd_operation *op)
@@ -189,7 +205,11 @@ static void on_write_dead(struct sherd_turn *t)
 
     op->alive = false;
     op->bury = SHERD_BALLOT_ZERO;
-    if ((w->damaged & w->voters) && op->damaged_attempts < DAMAGED_ATTEMPTS_MAX)
+    /* The keeper is about to mark out a few whose disks have failed. */
+    if (w->failing != 0 && w->failing == w->full && 2 * sherd_slots_count(w->failing) <= w->quorum.n &&
+        w->quorum.n > w->quorum.k)
+        op->is_room_coming = true;
+    if (w->reason == SHERD_REASON_DAMAGED && op->damaged_attempts < DAMAGED_ATTEMPTS_MAX)
         op->damaged_attempts++;
     if (sherd_env_is_denied(t->env, w->voters, w->denied, least_voters(op))) {
         sherd_op_finish(t, SHERD_DENIED);
@@ -216,8 +236,8 @@ static void on_write_dead(struct sherd_turn *t)
                (w->reason == SHERD_REASON_LOCKED && op->attempts >= LOCKED_WRITES_MAX)) {
         /* Others left too much undecided, or a transaction: finish that first. */
         sherd_op_wait(t, SHERD_PHASE_PROMISING, sherd_op_backoff_us(t));
-    } else if (w->stale) {
-        sherd_op_refresh(t, update ? SHERD_PHASE_READING : SHERD_PHASE_WRITING, w->stale);
+    } else if (sherd_writer_met_stale(w)) {
+        sherd_op_refresh(t, sherd_op_first_phase(op), sherd_writer_met_stale(w));
     } else if (may_retry_quickly(op)) {
         /* 0, not 1: it is to leave with what its owner sends next. Yet in a step of its own, as an
          * ABORT among the effects of this one is still to be made from the writer. */
@@ -236,10 +256,7 @@ static void on_write_dead(struct sherd_turn *t)
 
 void sherd_op_part_rounds(struct sherd_operation *op)
 {
-    bool parted =
-        op->writer.state == SHERD_WRITER_ABORTING || op->writer.state == SHERD_WRITER_COMMITTING;
-
-    if (parted && op->round == op->prepare_round) op->round++;
+    if (op->writer.state == SHERD_WRITER_ABORTING && op->round == op->prepare_round) op->round++;
 }
 
 void sherd_op_on_write(struct sherd_turn *t)
@@ -256,18 +273,19 @@ void sherd_op_on_write(struct sherd_turn *t)
         op->version = w->version;
         if (op->ack_quorum) sherd_op_answer(t, SHERD_OK);
     }
+    if (w->verdict > SHERD_WRITER_COMPLETE) sherd_op_note_refusals(t);
     switch (w->verdict) {
     case SHERD_WRITER_RUNNING: break;
     case SHERD_WRITER_COMPLETE: sherd_op_finish(t, SHERD_OK); break;
     case SHERD_WRITER_DEAD: on_write_dead(t); break;
     case SHERD_WRITER_EXPOSED:
         op->bury = op->attempt;
-        op->was_outvoted = w->outvoted;
+        op->was_outvoted = sherd_writer_is_outvoted(w);
         if (w->contested & ~w->stale) op->is_contended = true;
         op->above = sherd_ballot_max(op->above, w->max);
         sherd_op_wait(t, SHERD_PHASE_PROMISING, 1);
-        if (w->stale | w->abort_stale)
-            sherd_op_refresh(t, SHERD_PHASE_PROMISING, w->stale | w->abort_stale);
+        if (sherd_writer_met_stale(w))
+            sherd_op_refresh(t, SHERD_PHASE_PROMISING, sherd_writer_met_stale(w));
         break;
     }
 }

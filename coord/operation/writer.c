@@ -1,17 +1,8 @@
 #include "coord/operation/writer.h"
 
-enum {
-    ABORT_PATIENCE_US = 100000, /* for the proof of death; then Finish settles it */
-    COMMIT_PATIENCE_US = 20000,
-    LAST_ACK_PATIENCE_US = SHERD_SWEEP_AFTER_MS * 1000 / 2,
-    STAND_IN_US = 100000, /* how often it looks whether who was left out is back */
-    LASTING_STALES = 16,  /* with their pauses 0.4 s: to seal an epoch takes some ms */
-};
+#include "coord/operation/choose.h"
 
-static uint8_t need_of(const struct sherd_writer *w)
-{
-    return w->conditional ? w->quorum.f : w->quorum.q;
-}
+enum { ABORT_PATIENCE_US = 100000 }; /* for the proof of death; then Finish settles it */
 
 static void end(struct sherd_writer *w, enum sherd_writer_verdict verdict)
 {
@@ -20,48 +11,47 @@ static void end(struct sherd_writer *w, enum sherd_writer_verdict verdict)
     w->due_us = UINT64_MAX;
 }
 
-/* Whether these slots are enough for it to be complete. */
+/* Whether these slots are enough for it to be complete, and to be acknowledged. */
 static bool is_enough(const struct sherd_writer *w, uint32_t slots)
 {
-    uint8_t count = sherd_slots_count(slots & w->voters);
-
-    if (w->is_provisional && count < sherd_quorum_of_lock(w->quorum, sherd_slots_count(w->holders)))
-        return false;
-    return count >= need_of(w) && count >= w->min_shards;
+    return sherd_slots_count(slots & w->members) >= w->need &&
+           sherd_slots_count(slots & w->counted) >= w->min_shards;
 }
 
-/* Nobody will ever find enough of it to finish it, whatever is lost later (PROTOCOL 3.3): k shards,
- * but of what has no bytes, now or once it has expired, a single copy. */
+/* Whether another attempt could succeed without these slots. */
+static bool can_do_without(const struct sherd_writer *w, uint32_t slots)
+{
+    return sherd_slots_count(w->voters & ~slots) >= w->least &&
+           sherd_slots_count(w->counted & ~slots) >= w->min_shards;
+}
+
+/* Nobody will ever finish it, whatever is lost later (PROTOCOL 3.3). That takes enough shards to
+ * decode it, but of what has no bytes, now or once it has expired, a single copy. It also takes
+ * fresh answers in which no member lacks it. */
 static bool is_proved_dead(const struct sherd_writer *w)
 {
     bool has_bytes = !sherd_meta_is_bare(&w->meta) && w->meta.expires_ms == 0;
+    uint8_t k = has_bytes ? sherd_meta_k(&w->meta, w->quorum.k) : 1;
 
-    return sherd_slots_count(w->holders & ~w->dead) < (has_bytes ? w->quorum.k : 1);
+    return sherd_slots_count(w->holders & ~w->dead) < k ||
+           (!(w->meta.flags & SHERD_META_LENIENT) &&
+            sherd_slots_count(w->members & w->dead) >= w->quorum.q);
 }
 
-/* How many losses of state a conditional entry survives before its COMMIT has arrived is less than
- * m when n - q of f is not enough (PROTOCOL 9.2): then the COMMIT is waited for. */
-static bool commit_matters(const struct sherd_writer *w)
+bool sherd_writer_is_outvoted(const struct sherd_writer *w)
 {
-    return w->conditional && need_of(w) + w->quorum.q < 2 * w->quorum.n - w->quorum.k + 1;
+    return sherd_slots_count(w->members & ~w->dead) < w->need;
 }
 
-static void commit(struct sherd_writer *w, const struct sherd_env *env, struct sherd_effects *out)
+static void commit(struct sherd_writer *w, struct sherd_effects *out)
 {
-    if (w->is_provisional || !commit_matters(w)) {
-        if (!w->is_provisional) sherd_effects_tell(out, SHERD_COMMIT, w->holders);
-        end(w, SHERD_WRITER_COMPLETE);
-        return;
-    }
-    sherd_effects_send(out, SHERD_COMMIT, w->holders, 0);
-    w->state = SHERD_WRITER_COMMITTING;
-    w->due_us = env->now_us + COMMIT_PATIENCE_US;
+    if (!w->is_provisional) sherd_effects_tell(out, SHERD_COMMIT, w->holders);
+    end(w, SHERD_WRITER_COMPLETE);
 }
 
-/* Every holder that may still ACK soon has done so: learners too, so that the COMMIT names them. */
-static bool is_settled(const struct sherd_writer *w, const struct sherd_env *env)
+static uint32_t unanswered(const struct sherd_writer *w)
 {
-    return (w->holders & env->reachable & ~w->acked & ~w->refusing) == 0;
+    return w->holders & ~w->acked & ~w->refusing;
 }
 
 static void abort_attempt(struct sherd_writer *w, const struct sherd_env *env,
@@ -71,7 +61,7 @@ static void abort_attempt(struct sherd_writer *w, const struct sherd_env *env,
         end(w, SHERD_WRITER_DEAD);
         return;
     }
-    w->outvoted = w->quorum.n - sherd_slots_count(w->dead & w->voters) < need_of(w);
+    w->outvoted = sherd_writer_is_outvoted(w);
     sherd_effects_send(out, SHERD_ABORT, w->holders & ~w->dead, 0);
     if (is_proved_dead(w)) { /* the ABORTs only tidy up: nobody waits for their answers */
         end(w, SHERD_WRITER_DEAD);
@@ -81,94 +71,84 @@ static void abort_attempt(struct sherd_writer *w, const struct sherd_env *env,
     w->due_us = env->now_us + ABORT_PATIENCE_US;
 }
 
-/* Who may still ACK, and is waited for. A transaction's write is dead without proof, so it gives up
- * who is late as soon as it meets a rival: the next try may do without them. */
-static uint32_t awaited(const struct sherd_writer *w, const struct sherd_env *env)
+/* Whether the answers that are missing can tell the next attempt nothing: it will meet a competing
+ * writer first, or there will be none. */
+static bool knows_enough(const struct sherd_writer *w)
 {
-    bool gives_up = w->is_provisional && (w->contested & w->voters) != 0;
-
-    return ~w->refusing & ~(gives_up ? env->late & ~w->acked : 0);
+    return (unanswered(w) & w->members) == 0 || (w->contested & w->counted) != 0 ||
+           w->reason != SHERD_REASON_NONE || !can_do_without(w, w->refusing & w->members);
 }
 
-/* After one refusal the attempt may hang on a silent node. Its writer can still prove it dead and
- * try again; once its holders have finished it, the outcome may be UNCERTAIN. */
-static void forestall_sweep(struct sherd_writer *w, const struct sherd_env *env)
+static void await_stragglers(struct sherd_writer *w, const struct sherd_env *env)
 {
-    uint64_t due_us = env->now_us + LAST_ACK_PATIENCE_US;
-    bool is_refused = ((w->full | w->contested) & w->voters) != 0;
+    if (w->awaits_stragglers || env->now_us + env->straggler_us >= w->due_us) return;
+    w->awaits_stragglers = true;
+    w->due_us = env->now_us + env->straggler_us;
+}
 
-    if (!is_refused || sherd_slots_count(w->acked) < w->quorum.k) return;
-    if (due_us < w->abort_at_us) w->abort_at_us = due_us;
-    if (due_us < w->due_us) w->due_us = due_us;
+static void look_while_preparing(struct sherd_writer *w, const struct sherd_env *env,
+                                 struct sherd_effects *out)
+{
+    bool is_doomed = !is_enough(w, ~w->refusing);
+
+    if (is_enough(w, w->acked)) {
+        w->state = SHERD_WRITER_SETTLING;
+        w->due_us = env->now_us + env->straggler_us;
+    } else if (is_doomed && knows_enough(w)) {
+        abort_attempt(w, env, out);
+    } else if (can_do_without(w, ~(is_doomed ? w->acked | w->refusing : w->acked))) {
+        await_stragglers(w, env);
+    }
 }
 
 static void look(struct sherd_writer *w, const struct sherd_env *env, struct sherd_effects *out)
 {
-    if (w->state == SHERD_WRITER_PREPARING && is_enough(w, w->acked)) {
-        w->state = SHERD_WRITER_SETTLING;
-        w->due_us = env->now_us + env->straggler_us;
-    }
-    if (w->state == SHERD_WRITER_PREPARING) forestall_sweep(w, env);
-    if (w->state == SHERD_WRITER_SETTLING && is_settled(w, env)) commit(w, env, out);
-    if (w->state == SHERD_WRITER_PREPARING && !is_enough(w, awaited(w, env)))
-        abort_attempt(w, env, out);
+    if (w->state == SHERD_WRITER_PREPARING) look_while_preparing(w, env, out);
+    /* Learners are waited for too, so that the COMMIT names them. */
+    if (w->state == SHERD_WRITER_SETTLING && (unanswered(w) & env->reachable) == 0) commit(w, out);
     if (w->state == SHERD_WRITER_ABORTING && is_proved_dead(w)) end(w, SHERD_WRITER_DEAD);
 }
 
-/* Voters that are late get no PREPARE if the others will do, going by the last attempt: else one
- * refusal would leave open whether this one is complete, while they are silent (PROTOCOL 3.1). */
-static uint32_t left_out(const struct sherd_writer *w, const struct sherd_env *env)
+void sherd_writer_forget_refusals(struct sherd_writer *w, uint32_t slots)
 {
-    uint32_t unable =
-        w->full | w->ahead | w->damaged | w->denied | (w->stales == LASTING_STALES ? w->stale : 0);
-
-    if (w->is_provisional) return 0; /* it has no last attempt to go by: see awaited() */
-    return is_enough(w, env->reachable & ~unable) ? w->voters & env->late : 0;
-}
-
-static void await_acks(struct sherd_writer *w, const struct sherd_env *env)
-{
-    uint64_t look_us = env->now_us + STAND_IN_US;
-
-    w->due_us = w->abort_at_us > env->now_us ? w->abort_at_us : env->now_us + 1;
-    if (w->left_out != 0 && look_us < w->due_us) w->due_us = look_us;
-}
-
-/* Another may have stopped meanwhile. Nothing has relied on their being dead before an ABORT, so to
- * all others it is as if their PREPARE had been long on its way. */
-static void let_stand_in(struct sherd_writer *w, const struct sherd_env *env,
-                         struct sherd_effects *out)
-{
-    uint32_t back = w->left_out & ~env->late;
-
-    w->left_out &= ~back;
-    w->refusing &= ~back;
-    w->dead &= ~back;
-    if (back != 0) sherd_effects_send(out, SHERD_PREPARE, back, 0);
-    await_acks(w, env);
+    w->stale &= ~slots;
+    w->full &= ~slots;
+    w->ahead &= ~slots;
+    w->busy &= ~slots;
+    w->unpaid &= ~slots;
+    w->failing &= ~slots;
+    w->damaged &= ~slots;
+    w->denied &= ~slots;
+    w->crowded &= ~slots;
+    w->silent &= ~slots;
 }
 
 void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
                         struct sherd_effects *out)
 {
+    struct sherd_write_set by = sherd_write_set_of(&w->meta, w->voters, w->quorum);
+
     w->state = SHERD_WRITER_PREPARING;
     w->verdict = SHERD_WRITER_RUNNING;
-    if ((w->stale & w->voters & ~w->contested) == 0)
-        w->stales = 0;
-    else if (w->stales < LASTING_STALES)
-        w->stales++;
-    w->refusing = w->dead = w->left_out = left_out(w, env);
-    w->acked = w->contested = w->stale = w->abort_stale = w->confirmed = 0;
-    w->outvoted = w->is_home_lost = false;
+    w->members = by.members;
+    w->need = by.need;
+    if (((w->stale | w->damaged | w->busy) & w->voters & ~w->contested) == 0)
+        w->setbacks = 0;
+    else if (w->setbacks < UINT8_MAX)
+        w->setbacks++;
+    w->refusing = w->dead = w->meta.left_out;
+    sherd_writer_forget_refusals(w, ~w->meta.left_out);
+    w->acked = w->contested = w->abort_stale = 0;
+    w->outvoted = w->is_home_lost = w->awaits_stragglers = false;
     w->reason = SHERD_REASON_NONE;
-    w->full = w->unpaid = w->ahead = w->damaged = w->denied = 0;
     w->max = SHERD_BALLOT_ZERO;
-    await_acks(w, env);
+    w->due_us = w->abort_at_us > env->now_us ? w->abort_at_us : env->now_us + 1;
     sherd_effects_send(out, SHERD_PREPARE, w->holders & ~w->dead, 0);
 }
 
 static void note_reason(struct sherd_writer *w, uint32_t bit, uint8_t reason)
 {
+    if (reason == SHERD_REASON_UNDECIDED && !w->finishes) w->crowded |= bit;
     if (reason == SHERD_REASON_NO_CREDIT) w->unpaid |= bit;
     if (reason == SHERD_REASON_FULL || reason == SHERD_REASON_NO_CREDIT)
         w->full |= bit;
@@ -178,7 +158,7 @@ static void note_reason(struct sherd_writer *w, uint32_t bit, uint8_t reason)
         w->damaged |= bit;
     else if (reason == SHERD_REASON_DENIED)
         w->denied |= bit;
-    else if (w->reason == SHERD_REASON_NONE || w->reason == SHERD_REASON_BALLOT)
+    else if ((bit & w->counted) && (w->reason == SHERD_REASON_NONE || w->reason == SHERD_REASON_BALLOT))
         w->reason = reason; /* VERSION says more than "a higher ballot" */
 }
 
@@ -186,11 +166,11 @@ static void note_reason(struct sherd_writer *w, uint32_t bit, uint8_t reason)
  * that no attempt could succeed do. The last that applies is told. */
 static void judge_reason(struct sherd_writer *w)
 {
-    if (!is_enough(w, w->voters)) return; /* a lock for which too many are learning */
-    if (!is_enough(w, ~(w->damaged & w->voters))) w->reason = SHERD_REASON_DAMAGED;
-    if (!is_enough(w, ~(w->full & w->voters)))
-        w->reason = w->unpaid & w->voters ? SHERD_REASON_NO_CREDIT : SHERD_REASON_FULL;
-    if (!is_enough(w, ~(w->ahead & w->voters))) w->reason = SHERD_REASON_CLOCK;
+    if (!can_do_without(w, w->damaged)) w->reason = SHERD_REASON_DAMAGED;
+    if (!can_do_without(w, w->full) ||
+        !sherd_quorum_spares_full(w->quorum, w->full & ~w->failing & w->voters, w->from_reserve))
+        w->reason = w->unpaid & w->counted ? SHERD_REASON_NO_CREDIT : SHERD_REASON_FULL;
+    if (!can_do_without(w, w->ahead)) w->reason = SHERD_REASON_CLOCK;
 }
 
 static void on_prepare_answer(struct sherd_writer *w, uint32_t bit, const struct sherd_answer *a)
@@ -201,6 +181,8 @@ static void on_prepare_answer(struct sherd_writer *w, uint32_t bit, const struct
     } else if (a->kind == SHERD_NACK) {
         w->max = sherd_ballot_max(w->max, a->max);
         note_reason(w, bit, a->reason);
+        if (a->flags & SHERD_ANSWER_BUSY) w->busy |= bit & w->full;
+        if (a->flags & SHERD_ANSWER_FAILING) w->failing |= bit & w->full;
         judge_reason(w);
         w->contested |= bit & ~(w->full | w->ahead | w->damaged | w->denied);
         w->refusing |= bit;
@@ -234,15 +216,10 @@ void sherd_writer_answer(struct sherd_writer *w, uint8_t slot, const struct sher
     case SHERD_WRITER_SETTLING: on_prepare_answer(w, bit, a); break;
     case SHERD_WRITER_ABORTING:
         on_abort_answer(w, bit, a);
-        if (w->state == SHERD_WRITER_ABORTING && w->abort_stale != 0 && !is_proved_dead(w))
+        if (w->state == SHERD_WRITER_ABORTING && w->abort_stale != 0 && !is_proved_dead(w) &&
+ (w->holders & ~w->dead & (~w->abort_stale | unanswered(w)) & env->reachable) == 0)
             w->due_us = env->now_us; /* the epoch moved on: only a Finish can tell */
         break;
-    case SHERD_WRITER_COMMITTING:
-        if (a->kind == SHERD_ACK) w->confirmed |= bit & w->voters;
-        if (sherd_slots_count(w->confirmed) >= w->quorum.q ||
-            (w->voters & env->reachable & ~w->confirmed) == 0)
-            end(w, SHERD_WRITER_COMPLETE);
-        return;
     case SHERD_WRITER_DONE: return;
     }
     look(w, env, out);
@@ -260,6 +237,7 @@ void sherd_writer_gone(struct sherd_writer *w, uint32_t slots, bool unsent,
     uint32_t bits = slots & w->holders & ~w->acked;
 
     if (w->state != SHERD_WRITER_PREPARING && w->state != SHERD_WRITER_SETTLING) return;
+    w->silent |= bits & ~w->refusing;
     w->refusing |= bits;
     if (unsent) w->dead |= bits; /* what was in flight on a lost connection proves nothing */
     look(w, env, out);
@@ -268,15 +246,15 @@ void sherd_writer_gone(struct sherd_writer *w, uint32_t slots, bool unsent,
 static bool is_delayed_proposal(const struct sherd_writer *w, const struct sherd_env *env)
 {
     if ((w->contested & w->voters) != 0) return false; /* within reach or not */
-    return w->finishes && sherd_env_is_only_delayed(env, w->voters & ~w->acked & ~w->refusing,
-                                                    w->refusing & ~w->left_out);
+    return w->finishes && !w->awaits_stragglers &&
+           sherd_env_is_only_delayed(env, w->members & unanswered(w), w->refusing & w->members);
 }
 
 /* Who is denied can run no Finish, so the refusals still to come are its only proof. */
 static bool awaits_refusals(const struct sherd_writer *w, const struct sherd_env *env)
 {
     return !w->finishes && env->now_us < w->abort_at_us &&
-           (w->holders & ~w->acked & ~w->refusing & ~w->dead) != 0 &&
+           (unanswered(w) & ~w->dead) != 0 &&
            sherd_env_is_denied(env, w->voters, w->denied, w->quorum.q);
 }
 
@@ -286,15 +264,14 @@ void sherd_writer_timer(struct sherd_writer *w, const struct sherd_env *env,
     if (env->now_us < w->due_us) return;
     switch (w->state) {
     case SHERD_WRITER_PREPARING:
-        if (env->now_us >= w->abort_at_us && is_delayed_proposal(w, env))
-            w->abort_at_us = env->now_us + SHERD_FINISH_PATIENCE_US;
-        if (env->now_us < w->abort_at_us)
-            let_stand_in(w, env, out);
-        else
-            abort_attempt(w, env, out);
+        if (is_delayed_proposal(w, env)) {
+            w->due_us = env->now_us + SHERD_FINISH_PATIENCE_US;
+            break;
+        }
+        w->silent |= unanswered(w);
+        abort_attempt(w, env, out);
         break;
-    case SHERD_WRITER_SETTLING: commit(w, env, out); break;
-    case SHERD_WRITER_COMMITTING: end(w, SHERD_WRITER_COMPLETE); break;
+    case SHERD_WRITER_SETTLING: commit(w, out); break;
     case SHERD_WRITER_ABORTING:
         if (awaits_refusals(w, env))
             w->due_us = env->now_us + ABORT_PATIENCE_US;

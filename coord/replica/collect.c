@@ -59,10 +59,11 @@ static bool is_over(const struct sherd_meta *meta, uint64_t time_ms)
 bool sherd_collect_is_due(struct sherd_bytes key, const struct sherd_record *record,
                           uint64_t time_ms, struct sherd_entry *tombstone)
 {
-    const struct sherd_entry *e = &record->entries[0];
+    if (record->count == 0) return false;
 
-    if (record->count != 1 || !e->committed || !is_over(&e->meta, time_ms) ||
-        !may_floor_pass(key, e->ballot, time_ms))
+    const struct sherd_entry *e = &record->entries[record->count - 1];
+
+    if (!e->committed || !is_over(&e->meta, time_ms) || !may_floor_pass(key, e->ballot, time_ms))
         return false;
     *tombstone = (struct sherd_entry){
         .ballot = e->ballot, .version = e->version, .meta = e->meta, .committed = true};

@@ -15,7 +15,7 @@ static void add(struct sherd_history *h, const struct sherd_request *r)
         forget(h, p);
     else
         h->count++;
-    *p = (struct sherd_proposal){r->key_hash, r->ballot, r->version};
+    *p = (struct sherd_proposal){r->key_hash, r->ballot, r->version, r->meta.left_out};
     h->next = (h->next + 1) % h->capacity;
 }
 
@@ -70,8 +70,8 @@ void sherd_history_recall(const struct sherd_history *h, const struct sherd_requ
             is_whole = false;
             break;
         }
-        answer->entries[answer->entry_count++] =
-            (struct sherd_entry){.ballot = p->ballot, .version = p->version};
+        answer->entries[answer->entry_count++] = (struct sherd_entry){
+            .ballot = p->ballot, .version = p->version, .meta.left_out = p->left_out};
     }
     if (is_whole) answer->flags = SHERD_ANSWER_END;
 }

@@ -1,7 +1,7 @@
 /* history.h - the proposals of Finishes that one node has lately accepted (PROTOCOL 3.6). Pure.
  *
  * An attempt that its own PREPAREs did not complete takes effect only if a Finish proposes it
- * again, and a write quorum accepts that. A record forgets such a proposal with the next COMMIT, so
+ * again, and all its members accept that. A record forgets such a proposal with the next COMMIT, so
  * the node also notes it here, where the overtaken writer can ask for it with RECALL.
  *
  * The history is a ring in memory, shared by all keys. A write that nobody has to finish leaves
@@ -14,6 +14,7 @@
 struct sherd_proposal {
     uint64_t key_hash;
     struct sherd_ballot ballot, version; /* both are zero if it was aborted */
+    uint32_t left_out;
 };
 
 /* Set `ring` and `capacity`, and zero the rest. The ring need not be initialized. */

@@ -12,6 +12,7 @@ struct step {
     struct sherd_record *record;
     struct sherd_change *change;
     struct sherd_answer *answer;
+    struct sherd_ballot remnant; /* of an entry that is not to be dropped */
 };
 
 struct sherd_ballot sherd_record_promised(const struct sherd_record *r, struct sherd_ballot floor)
@@ -210,7 +211,7 @@ static void drop_if(struct step *s, bool (*test)(const struct step *, const stru
     uint8_t kept = 0;
 
     for (uint8_t i = 0; i < s->record->count; i++) {
-        if (test(s, &s->record->entries[i]))
+        if (test(s, &s->record->entries[i]) && !sherd_ballot_equal(s->record->entries[i].ballot, s->remnant))
             s->change->dropped |= (uint16_t)(1u << i);
         else
             s->record->entries[kept++] = s->record->entries[i];
@@ -228,24 +229,13 @@ static bool is_ballot(const struct step *s, const struct sherd_entry *e)
     return sherd_ballot_equal(e->ballot, s->r->ballot);
 }
 
-static bool is_within_run(const struct step *s, const struct sherd_entry *e)
-{
-    return (s->r->meta.flags & SHERD_META_RUN) && sherd_ballot_equal(e->version, s->r->version) &&
-           sherd_may_be_within_run(e->ballot, e->version, s->r->ballot.epoch);
-}
-
-/* Whether q nodes promised, and neither `e` nor anything that it stands for may be complete. */
-static bool is_passed_over(const struct step *s, const struct sherd_entry *e)
-{
-    struct sherd_ballot lowest = (e->meta.flags & SHERD_META_RUN) ? e->version : e->ballot;
-
-    return sherd_ballot_compare(lowest, s->r->expect) > 0;
-}
-
-/* What a Finish's own proposal makes superfluous here. */
+/* What a Finish's own proposal makes superfluous here: all that is undecided if it is WHOLE, and
+ * otherwise what it has passed over. A WHOLE entry stands for others, which may be complete. */
 static bool is_spare(const struct step *s, const struct sherd_entry *e)
 {
-    return !e->committed && is_below(s, e) && (is_within_run(s, e) || is_passed_over(s, e));
+    if (e->committed || !is_below(s, e)) return false;
+    if (s->r->meta.flags & SHERD_META_WHOLE) return true;
+    return !(e->meta.flags & SHERD_META_WHOLE) && sherd_ballot_compare(e->ballot, s->r->expect) > 0;
 }
 
 /* A large value whose upload is over by this node's clock: its chunks may be gone. Who finishes one
@@ -426,6 +416,29 @@ static void tidy_bounds(struct step *s)
     if (sherd_record_tidy(s->record, s->env->floor)) s->change->bounds = true;
 }
 
+/* The entry that stays when a marker is committed under the request's ballot, or -1. */
+static int remnant_of(const struct step *s, const struct sherd_meta *marker)
+{
+    for (int i = s->record->count; (marker->flags & SHERD_META_LOST) && i-- > 0;) {
+        const struct sherd_entry *e = &s->record->entries[i];
+
+        if (is_below(s, e) && e->has_shard && sherd_meta_is_remnant(&e->meta, marker)) return i;
+    }
+    return -1;
+}
+
+/* Call it before any entry is dropped. A remnant counts as committed, since nothing is left to
+ * decide about it. */
+static void keep_remnant(struct step *s, const struct sherd_meta *marker)
+{
+    int at = remnant_of(s, marker);
+
+    if (at < 0) return;
+    if (!s->record->entries[at].committed) s->change->committed |= (uint16_t)(1u << at);
+    s->record->entries[at].committed = true;
+    s->remnant = s->record->entries[at].ballot;
+}
+
 static void on_commit(struct step *s)
 {
     struct sherd_entry *e = find(s, s->r->ballot);
@@ -438,10 +451,11 @@ static void on_commit(struct step *s)
     /* Overtaken already: nothing of it is missed here. */
     if (!e && sherd_ballot_compare(s->r->ballot, newest_committed(s)) > 0)
         s->change->repair_me = true;
-    if (e && s->r->acked != 0 && (s->env->holders & ~s->r->acked) != 0)
+    if (e && s->r->acked != 0 && ((s->env->holders & ~s->r->acked) != 0 || (e->meta.k != 0 && (e->meta.flags & SHERD_META_WHOLE))))
         s->change->repair_others = true;
     /* Who lacks b keeps what is below until it gets b: with neither, it would count against an
      * older value in a read that other nodes answered earlier. */
+    if (e) keep_remnant(s, &e->meta);
     if (e) drop_if(s, is_below);
     tidy_bounds(s);
 }
@@ -471,7 +485,7 @@ static void on_abort(struct step *s)
 {
     struct sherd_ballot b = s->r->ballot;
     struct sherd_entry *e = find(s, b);
-    bool stays = e && (e->committed || (e->meta.flags & SHERD_META_RUN));
+    bool stays = e && (e->committed || (e->meta.flags & SHERD_META_WHOLE));
     bool exposed = stays || may_have_been_read(s, e, b) || is_promised_over(s, e, b);
 
     if (!e && is_ahead(s)) {
@@ -526,10 +540,11 @@ static void replace(struct step *s, bool committed)
 
     for (uint8_t i = 0; i < s->record->count; i++)
         stay = (uint8_t)(stay + !goes(s, &s->record->entries[i]));
-    if (stay >= SHERD_ENTRIES_MAX) {
+    if (stay + (committed && remnant_of(s, &s->r->meta) >= 0) >= SHERD_ENTRIES_MAX) {
         nack(s, SHERD_REASON_UNDECIDED);
         return;
     }
+    if (committed) keep_remnant(s, &s->r->meta);
     drop_if(s, goes);
     put(s)->committed = committed;
     s->change->put_committed = committed;
@@ -580,6 +595,23 @@ static void on_insert(struct step *s)
         nack(s, SHERD_REASON_FULL);
     else
         replace(s, committed || (e && e->committed));
+}
+
+/* A node that once had this slot offers its shard of a value that is lost. */
+static void on_offer(struct step *s)
+{
+    const struct sherd_entry *marker = sherd_record_newest_committed(s->record);
+
+    s->answer->kind = SHERD_ACK;
+    if (!marker || !sherd_meta_is_remnant(&s->r->meta, &marker->meta) || marker != s->record->entries ||
+        sherd_ballot_compare(s->r->ballot, marker->ballot) >= 0)
+        return;
+    if (s->env->damaged)
+        nack(s, SHERD_REASON_DAMAGED);
+    else if (!s->env->room || s->record->count == SHERD_ENTRIES_MAX)
+        nack(s, SHERD_REASON_FULL);
+    else
+        s->change->put_committed = put(s)->committed = true;
 }
 
 /* Whoever asks has seen that all hold it. Something newer would have another ballot. */
@@ -634,7 +666,7 @@ void sherd_participant_step(const struct sherd_participant_env *env, const struc
                             struct sherd_record *record, struct sherd_change *change,
                             struct sherd_answer *answer)
 {
-    struct step s = {env, r, record, change, answer};
+    struct step s = {env, r, record, change, answer, SHERD_BALLOT_ZERO};
 
     *change = (struct sherd_change){0};
     answer->flags = env->voter ? SHERD_ANSWER_VOTE : 0;
@@ -655,7 +687,7 @@ void sherd_participant_step(const struct sherd_participant_env *env, const struc
     case SHERD_COMMIT: on_commit(&s); break;
     case SHERD_ABORT: on_abort(&s); break;
     case SHERD_FORGET: on_forget(&s); break;
-    case SHERD_INSERT: on_insert(&s); break;
+    case SHERD_INSERT: (r->flags & SHERD_SALVAGING ? on_offer : on_insert)(&s); break;
     case SHERD_DISCARD: on_discard(&s); break;
     case SHERD_SHED: on_shed(&s); break;
     case SHERD_SETTLE: answer->kind = SHERD_ACK; break; /* the owner queues the key */

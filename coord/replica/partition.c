@@ -66,7 +66,7 @@ static bool may_retain(const struct sherd_partitions *all, const struct sherd_ma
 }
 
 /* Returns whether the data held so far must go. */
-static bool take_over(struct sherd_partitions *all, const struct sherd_map *map, uint16_t index)
+static bool take_over(struct sherd_partitions *all, const struct sherd_map *map, uint16_t index, unsigned nodes)
 {
     struct sherd_partition_state *mine = &all->states[index];
     const struct sherd_partition *p = &map->partitions[index];
@@ -95,6 +95,8 @@ static bool take_over(struct sherd_partitions *all, const struct sherd_map *map,
     if (holds) mine->retained |= sherd_retained_of(mine->slot, mine->voter);
     mine->named = is_named(p, all->node);
     mine->salvage = p->salvage;
+    mine->needs_lease = holds && sherd_quorum_needs_lease(sherd_partition_quorum(p), nodes);
+    mine->has_all_voters = p->voters == sherd_slots_below(sherd_partition_slots(p));
     mine->clean = sherd_partition_is_clean(p);
     mine->lost = p->lost != 0;
     mine->holders = sherd_partition_holders(p);
@@ -118,8 +120,10 @@ int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *
     memset(drop, 0, SHERD_PARTITIONS / 8);
     if (rc < 0) return rc;
     if (map->version > all->version) {
+        unsigned nodes = sherd_map_count_nodes(map);
+
         for (uint16_t i = 0; i < map->partition_count; i++)
-            if (take_over(all, map, i)) drop[i / 8] |= (uint8_t)(1u << i % 8);
+            if (take_over(all, map, i, nodes)) drop[i / 8] |= (uint8_t)(1u << i % 8);
         note_freezes(all, map);
         all->namespaces = map->namespaces;
         all->settings = map->settings;
@@ -198,6 +202,18 @@ static enum sherd_reason check(const struct sherd_partitions *all, uint16_t part
     return SHERD_REASON_NONE;
 }
 
+bool sherd_partitions_only_retains(const struct sherd_partitions *all, uint64_t partition, uint32_t epoch)
+{
+    return partition < all->count && all->states[partition].epoch == epoch &&
+           all->states[partition].retained != 0 && sherd_partition_state_stored(&all->states[partition]) == 0;
+}
+
+static bool reads_retained(const struct sherd_partitions *all, const struct sherd_request *r)
+{
+    return r->kind == SHERD_READ && (r->flags & SHERD_SALVAGING) &&
+           sherd_partitions_only_retains(all, r->partition, r->epoch);
+}
+
 enum sherd_reason sherd_partitions_check_request(const struct sherd_partitions *all,
                                                  const struct sherd_request *r)
 {
@@ -205,7 +221,11 @@ enum sherd_reason sherd_partitions_check_request(const struct sherd_partitions *
         (r->kind == SHERD_LIST || r->kind == SHERD_DISCARD) && (r->flags & SHERD_SALVAGING);
     enum sherd_reason reason = check(all, r->partition, r->epoch, r->slot, salvages);
 
-    if (reason != SHERD_REASON_NONE || !sherd_request_has_home(r)) return reason;
+    if (reads_retained(all, r)) return SHERD_REASON_NONE;
+    if (reason != SHERD_REASON_NONE) return reason;
+    if ((r->kind == SHERD_READ || r->kind == SHERD_LIST) && sherd_partitions_lacks_lease(all, r->partition))
+        return SHERD_REASON_SEALING;
+    if (!sherd_request_has_home(r)) return SHERD_REASON_NONE;
     if (r->home.partition >= all->count) return SHERD_REASON_STRANGER;
     if (all->version < r->home.map_version) return SHERD_REASON_SEALING;
     return all->states[r->home.partition].lost ? SHERD_REASON_HOME_LOST : SHERD_REASON_NONE;

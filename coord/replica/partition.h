@@ -34,6 +34,8 @@ struct sherd_partition_state {
     bool clean;
     bool lost;
     bool salvage;
+    bool needs_lease; /* to answer reads (PROTOCOL 7.3) */
+    bool has_all_voters; /* a voter in every slot */
     uint32_t holders;
     struct sherd_collection collection;
 };
@@ -74,6 +76,7 @@ struct sherd_partitions {
     uint32_t frozen_in;                 /* the newest of all partitions */
     uint32_t resumed_in;                /* freezes up to this one stop only the slot that moves */
     uint64_t resume_ms;                 /* when that holds for all of them; 0: not set */
+    bool is_isolated; /* its read lease has lapsed; the owner keeps this up to date */
     struct sherd_namespaces namespaces; /* of that map */
     struct sherd_settings settings, node_settings, configured; /* likewise; the second are mine */
     uint16_t count;                       /* of that map; before there is one, at most so many */
@@ -84,6 +87,15 @@ struct sherd_partitions {
 static inline bool sherd_partitions_is_replaced(const struct sherd_partitions *all)
 {
     return all->version < all->replaced_in;
+}
+
+/* Whether the node has records of the partition, in that epoch, but no slot. */
+bool sherd_partitions_only_retains(const struct sherd_partitions *all, uint64_t partition, uint32_t epoch);
+
+static inline bool sherd_partitions_lacks_lease(const struct sherd_partitions *all,
+                                                uint16_t partition)
+{
+    return all->is_isolated && all->states[partition].needs_lease;
 }
 
 /* Whether the request is the write of a transaction while those are turned off. A Finish of one

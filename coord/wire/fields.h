@@ -18,6 +18,7 @@ enum form {
     FORM_HAS_SHARD = 8,
     FORM_SHED = 16, /* never with HAS_SHARD */
     FORM_ALL = 31,
+    FORM_FIELDS = 32, /* of an entry that is coded against the one before: they follow */
 };
 
 enum {
@@ -25,8 +26,8 @@ enum {
     META_BYTES = 21,
     ENTRY_FIXED_BYTES = 1 + BALLOT_BYTES + META_BYTES + 4,
     META_FLAGS_ALL = SHERD_META_TOMBSTONE | SHERD_META_CONDITIONAL | SHERD_META_LOST |
-                     SHERD_META_RUN | SHERD_META_LARGE | SHERD_META_PACKED |
-                     SHERD_META_PROVISIONAL | SHERD_META_EVICTED,
+                     SHERD_META_WHOLE | SHERD_META_LARGE | SHERD_META_PACKED |
+                     SHERD_META_PROVISIONAL | SHERD_META_EVICTED | SHERD_META_LENIENT,
 };
 
 #define META_SIZE_EXTENDED (UINT32_C(1) << 31) /* in the size of a meta: an extension follows */
@@ -74,7 +75,7 @@ static inline uint8_t *put_meta(uint8_t *at, const struct sherd_meta *m)
     at = sherd_bytes_put_u64(at, m->checksum);
     at = sherd_bytes_put_u64(at, m->expires_ms);
     at = sherd_bytes_put_u32(at, m->size | (sherd_meta_is_extended(m) ? META_SIZE_EXTENDED : 0));
-    at = sherd_bytes_put_u8(at, m->flags);
+    at = sherd_bytes_put_u8(at, (uint8_t)m->flags);
     return sherd_meta_put_extension(at, m);
 }
 

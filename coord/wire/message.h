@@ -66,6 +66,8 @@ enum sherd_message_kind {
     SHERD_METER = 59, /* body: budgets for the tenants; answer RESULT, with the node's readings */
     /* to the keeper */
     SHERD_ACCOUNT = 60, /* body: a command or question for the accountant; answer RESULT */
+    /* to the own node */
+    SHERD_RELEASE = 160, /* drop what is retained of the partition `since` (retained.h); answer ACK */
     /* answers */
     SHERD_ACK = 32,
     SHERD_NACK = 33,
@@ -86,8 +88,18 @@ enum sherd_message_kind {
     SHERD_RECALLED = 46,
 };
 
-/* Requests to a key or a partition. New ones take the free numbers below SHERD_PING. */
-static inline bool sherd_message_is_for_keys(unsigned kind) { return kind < SHERD_PING; }
+/* Further requests take numbers from these two ranges. All of a range have the same fields, so a
+ * node that does not know one can still read it, and answer that it does not. */
+enum {
+    SHERD_KEY_KINDS = 64,   /* with an epoch, a key, a ballot, `since` and a body */
+    SHERD_NODE_KINDS = 160, /* to a node or the keeper: with an epoch, `since` and a body */
+};
+
+/* Requests to a key or a partition. */
+static inline bool sherd_message_is_for_keys(unsigned kind)
+{
+    return kind < SHERD_PING || (kind >= SHERD_KEY_KINDS && kind < SHERD_NODE_KINDS);
+}
 
 enum sherd_request_flags {
     SHERD_WITH_SHARD = 1, /* READ, PROMISE, LIST: send the shards too */
@@ -111,7 +123,8 @@ enum sherd_request_flags {
      * keeps the shard until it has a verified one: the fault may be the sender's. A PREPARE's bit.
      */
     SHERD_SUSPECT = SHERD_ONE_SHOT,
-    /* LIST, DISCARD: for a salvage, so it is served even if the partition is lost (retained.h). */
+    /* LIST, DISCARD: for a salvage, so it is served even if the partition is lost (retained.h).
+     * READ: of what the node has retained without a slot. INSERT: only as a remnant. */
     SHERD_SALVAGING = SHERD_UNREAD,
     /* LIST of keys, without a key: begins at the hash in `since`, and filters by no clock. */
     SHERD_FROM_HASH = SHERD_UNNOTICED,
@@ -121,6 +134,8 @@ enum sherd_request_flags {
     SHERD_FURTHER = SHERD_OUTVOTED,
     /* PREPARE of a chunk: nobody knows yet whether its value fits, so a cache evicts little. */
     SHERD_UNSIZED = SHERD_UNNOTICED,
+    /* PREPARE of a Finish: it only changes the code of a value, and can wait for a backup. */
+    SHERD_RECODES = 256,
 };
 
 /* Why a NACK or a STALE. Append only. */
@@ -184,7 +199,7 @@ struct sherd_home {
 struct sherd_request {
     uint64_t id; /* echoed in the answer; 0: no answer wanted (COMMIT, FORGET) */
     uint8_t kind;
-    uint8_t flags;
+    uint16_t flags;
     uint8_t slot;           /* the slot that the sender takes the receiver for */
     uint8_t what;           /* LIST: enum sherd_list_what */
     uint32_t epoch;         /* of the key's partition, or of `partition` */
@@ -242,6 +257,8 @@ enum sherd_answer_flags {
     SHERD_ANSWER_HOT = SHERD_ANSWER_END,
     /* NACK for lack of space: the limit is the namespace's quota. The bit is a PAGE's. */
     SHERD_ANSWER_QUOTA = SHERD_ANSWER_END,
+    /* NACK for lack of space: the disk has failed, so the node is as good as down for writes. */
+    SHERD_ANSWER_FAILING = SHERD_ANSWER_DAMAGED,
 };
 
 struct sherd_answer {

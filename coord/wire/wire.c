@@ -105,19 +105,16 @@ enum {
 
 enum {
     SHAPE_MAX = SHERD_ATTRIBUTES_BYTES_MAX << 16 | UINT16_MAX,
-    /* All eight are taken: the next one shares a bit with a flag of another kind. */
-    REQUEST_FLAGS_ALL = SHERD_WITH_SHARD | SHERD_WITH_EXPECT | SHERD_FROM_RESERVE |
-                        SHERD_COMMITTED | SHERD_ONE_SHOT | SHERD_OUTVOTED | SHERD_UNNOTICED |
-                        SHERD_UNREAD,
-    ANSWER_FLAGS_ALL = SHERD_ANSWER_VOTE | SHERD_ANSWER_EXPOSED | SHERD_ANSWER_END |
-                       SHERD_ANSWER_FRAMED | SHERD_ANSWER_BUSY | SHERD_ANSWER_HURRY |
-                       SHERD_ANSWER_DAMAGED | SHERD_ANSWER_QUEUE,
+    REQUEST_HAS_OPTIONS = 0x8000, /* among the flags: see skip_options() */
+    ANSWER_HAS_OPTIONS = 0x80,
     REASON_LAST = SHERD_REASON_NO_CREDIT,
     LIST_LAST = SHERD_LIST_UPLOADS,
 };
 
 static uint16_t request_fields_of(uint8_t kind)
 {
+    if (kind >= SHERD_NODE_KINDS) return KNOWN | EPOCH | SINCE | BODY;
+    if (kind >= SHERD_KEY_KINDS) return KNOWN | EPOCH | BALLOT | SINCE | KEY | BODY;
     return kind < sizeof(request_fields) / sizeof(request_fields[0]) ? request_fields[kind] : 0;
 }
 
@@ -174,6 +171,7 @@ int sherd_wire_open(struct sherd_wire_reader *in, const struct sherd_bytes *fram
         return -EBADMSG;
 
     memset(in, 0, offsetof(struct sherd_wire_reader, keys));
+    in->has_skipped = false;
     in->frames = frames;
     in->frame_count = frame_count;
     in->next_frame = 1;
@@ -205,6 +203,14 @@ static int end_record(struct sherd_wire_reader *in, const struct sherd_bytes_rea
     in->at = (size_t)(b->at - (const uint8_t *)in->frames[0].data);
     in->left--;
     return 0;
+}
+
+/* A record may end with options: their size (`u16`), and fields that a reader can do without. This
+ * release knows none. */
+static void skip_options(struct sherd_wire_reader *in, struct sherd_bytes_reader *b)
+{
+    sherd_bytes_take(b, sherd_bytes_take_u16(b));
+    in->has_skipped = true;
 }
 
 /* Ids, ballots and entries, each against the one before */
@@ -265,16 +271,17 @@ static uint8_t *put_next_entry(uint8_t *at, struct sherd_wire_history *history,
 {
     struct delta_writer w = begin_put_deltas(at, history->entry);
     const struct sherd_meta *m = &e->meta;
-    uint8_t form = form_of(e);
+    unsigned form = form_of(e) | (sherd_meta_has_fields(m) ? FORM_FIELDS : 0U);
 
     SHERD_ASSERT(e->shard.data == NULL || e->shard.size <= SHERD_CODED_BYTES_MAX);
     put_ballot_deltas(&w, e->ballot);
-    put_delta(&w, ENTRY_SHAPE, form | (uint64_t)m->flags << 8 | (uint64_t)m->attributes_size << 16);
+    put_delta(&w, ENTRY_SHAPE, form | (uint64_t)(uint8_t)m->flags << 8 | (uint64_t)m->attributes_size << 16);
     put_delta(&w, ENTRY_SIZE, m->size);
     put_delta(&w, ENTRY_EXPIRES, m->expires_ms);
     if (m->flags & SHERD_META_LARGE) put_delta(&w, ENTRY_UPLOADER, m->uploader);
     if (form & FORM_SHARD) put_delta(&w, ENTRY_SHARD_SIZE, e->shard.size);
     at = end_put_deltas(&w);
+    if (form & FORM_FIELDS) at = sherd_meta_put_fields(at, m);
     if (form & FORM_VERSION) at = put_ballot(at, e->version);
     at = sherd_bytes_put_u64(at, m->checksum);
     at = sherd_bytes_put_u32(at, e->crc);
@@ -302,7 +309,7 @@ static void take_next_entry(struct sherd_bytes_reader *b, struct sherd_wire_read
     uint8_t form = (uint8_t)shape;
     size_t size = 0;
 
-    apply_form(b, form, out);
+    apply_form(b, form & (uint8_t)~FORM_FIELDS, out);
     out->ballot = ballot;
     m->flags = (uint8_t)(shape >> 8);
     m->attributes_size = (uint16_t)(shape >> 16);
@@ -311,6 +318,7 @@ static void take_next_entry(struct sherd_bytes_reader *b, struct sherd_wire_read
     if (m->flags & SHERD_META_LARGE) m->uploader = take_delta(&d, ENTRY_UPLOADER, UINT64_MAX);
     if (form & FORM_SHARD) size = (size_t)take_delta(&d, ENTRY_SHARD_SIZE, SHERD_CODED_BYTES_MAX);
     end_take_deltas(&d);
+    if ((form & FORM_FIELDS) && !sherd_meta_take_fields(b, m)) in->has_skipped = true;
     out->version = take_version(b, form, ballot);
     m->checksum = sherd_bytes_take_u64(b);
     out->crc = sherd_bytes_take_u32(b);
@@ -448,7 +456,7 @@ static uint16_t take_request_head(struct sherd_bytes_reader *b, struct sherd_wir
 
     r->id = take_id(&d);
     if (has & EPOCH) r->epoch = (uint32_t)take_delta(&d, HEAD_EPOCH, UINT32_MAX);
-    r->flags = (uint8_t)take_delta(&d, REQUEST_FLAGS, REQUEST_FLAGS_ALL);
+    r->flags = (uint16_t)take_delta(&d, REQUEST_FLAGS, UINT16_MAX);
     if (has & ACKED) r->acked = (uint32_t)take_delta(&d, REQUEST_ACKED, UINT32_MAX);
     if (has & KEY) key_size = (size_t)take_delta(&d, REQUEST_KEY_SIZE, SHERD_KEY_BYTES_MAX);
     end_take_deltas(&d);
@@ -506,6 +514,8 @@ int sherd_wire_next_request(struct sherd_wire_reader *in, struct sherd_request *
     if (has & SINCE) out->since = sherd_bytes_take_u64(&b);
     if (has & BODY)
         out->body = take_body(&b, has & LIST ? SHERD_KEY_BYTES_MAX : SHERD_MESSAGE_BYTES_MAX);
+    if (out->flags & REQUEST_HAS_OPTIONS) skip_options(in, &b);
+    out->flags &= REQUEST_HAS_OPTIONS - 1;
     return end_record(in, &b);
 }
 
@@ -613,8 +623,7 @@ static uint8_t take_answer_head(struct sherd_bytes_reader *b, struct sherd_wire_
         take_fixed_head(b, has, a);
     else
         take_head_deltas(b, history, has, a);
-    sherd_bytes_require(b, has != 0 && (a->flags & ~ANSWER_FLAGS_ALL) == 0 &&
-                               a->slot < SHERD_SLOTS_MAX && a->reason <= REASON_LAST &&
+    sherd_bytes_require(b, has != 0 && a->slot < SHERD_SLOTS_MAX && a->reason <= REASON_LAST &&
                                a->fence.collected <= a->fence.confirmed);
     return has;
 }
@@ -635,5 +644,7 @@ int sherd_wire_next_answer(struct sherd_wire_reader *in, struct sherd_answer *ou
     for (uint8_t i = 0; i < out->entry_count && !b.broken; i++)
         take_next_entry(&b, in, sherd_wire_inline_max(out), &out->entries[i]);
     if (has & ANSWER_BODY) out->body = take_body(&b, SHERD_MESSAGE_BYTES_MAX);
+    if (out->flags & ANSWER_HAS_OPTIONS) skip_options(in, &b);
+    out->flags &= ANSWER_HAS_OPTIONS - 1;
     return end_record(in, &b);
 }

@@ -43,9 +43,9 @@ enum {
     SHERD_WIRE_SHORT_KEY_MAX = 128, /* longer keys share no prefix */
     SHERD_WIRE_KEYS_KEPT = 32,
     /* The most that a record takes beside its key, shards, body and entries. */
-    SHERD_WIRE_REQUEST_FIELDS_MAX = 160,
+    SHERD_WIRE_REQUEST_FIELDS_MAX = 176,
     SHERD_WIRE_ANSWER_FIELDS_MAX = 64,
-    SHERD_WIRE_ENTRY_FIELDS_MAX = 96,
+    SHERD_WIRE_ENTRY_FIELDS_MAX = 112,
     SHERD_WIRE_PAGE_HEAD_BYTES = 28, /* exactly: what comes before the body of a PAGE */
 };
 
@@ -114,6 +114,7 @@ struct sherd_wire_reader {
     size_t at;         /* in frame 0 */
     uint32_t left;     /* records not read yet */
     uint8_t type;      /* enum sherd_envelope_type: which of the two next functions may be used */
+    bool has_skipped;  /* fields of a later release */
     struct sherd_wire_history history;
     size_t key_count;                                             /* of the short keys so far */
     uint8_t keys[SHERD_WIRE_KEYS_KEPT][SHERD_WIRE_SHORT_KEY_MAX]; /* the last of those */

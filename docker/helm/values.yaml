@@ -14,7 +14,7 @@ clusterDomain: cluster.local
 # At least K+M. Raising it adds nodes. Before you lower it, remove the nodes with `sherd node remove`.
 replicas: 6
 
-# How many servers may be evicted at once. null: as many as leave `code` a write quorum.
+# How many servers may be evicted at once. null: half of the parity shards of `code`.
 maxUnavailable: null
 
 # The label of Kubernetes nodes that names a server's zone. "": no zones, and no ClusterRole.

@@ -4,7 +4,7 @@
 
 #include "coord/base/client_id.h"
 #include "coord/map/decision.h"
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 #include "coord/wire/account.h"
 #include "coord/wire/origin.h"
 #include "coord/wire/raft.h"
@@ -29,54 +29,54 @@ struct rule {
 };
 
 static const struct rule requests[] = {
-    [SHERD_READ] = {"READ",         SHERD_ROLE_READER, KEY_READ,  0},
-    [SHERD_SETTLE] = {"SETTLE",       SHERD_ROLE_READER, KEY_WRITE, 0},
-    [SHERD_LEASE] = {"LEASE",        SHERD_ROLE_READER, KEY_READ,  0},
-    [SHERD_PING] = {"PING",         SHERD_ROLE_READER, SERVER,    0},
-    [SHERD_GET_MAP] = {"GET_MAP",      SHERD_ROLE_READER, SERVER,    0},
-    [SHERD_FIND_KEEPER] = {"FIND_KEEPER",  SHERD_ROLE_READER, SERVER,    0},
-    [SHERD_STATS] = {"STATS",        SHERD_ROLE_READER, SERVER,    0},
-    [SHERD_CONTEXT] = {"CONTEXT",      SHERD_ROLE_READER, SERVER,    0},
-    [SHERD_GET_USERS] = {"GET_USERS",    SHERD_ROLE_READER, SERVER,    0},
+    [SHERD_READ] = {"READ",         SHERD_ROLE_READER, KEY_READ,  SHERD_SALVAGING},
+    [SHERD_SETTLE] = {"SETTLE",       SHERD_ROLE_READER, KEY_WRITE, 0              },
+    [SHERD_LEASE] = {"LEASE",        SHERD_ROLE_READER, KEY_READ,  0              },
+    [SHERD_PING] = {"PING",         SHERD_ROLE_READER, SERVER,    0              },
+    [SHERD_GET_MAP] = {"GET_MAP",      SHERD_ROLE_READER, SERVER,    0              },
+    [SHERD_FIND_KEEPER] = {"FIND_KEEPER",  SHERD_ROLE_READER, SERVER,    0              },
+    [SHERD_STATS] = {"STATS",        SHERD_ROLE_READER, SERVER,    0              },
+    [SHERD_CONTEXT] = {"CONTEXT",      SHERD_ROLE_READER, SERVER,    0              },
+    [SHERD_GET_USERS] = {"GET_USERS",    SHERD_ROLE_READER, SERVER,    0              },
     /* Its key space is checked with sherd_rights_may_see(). */
-    [SHERD_LIST_ORDERED] = {"LIST_ORDERED", SHERD_ROLE_READER, NAMESPACE, 0},
+    [SHERD_LIST_ORDERED] = {"LIST_ORDERED", SHERD_ROLE_READER, NAMESPACE, 0              },
     /* A batch of reads with long keys needs credit too. */
-    [SHERD_RESERVE] = {"RESERVE",      SHERD_ROLE_READER, SERVER,    0},
+    [SHERD_RESERVE] = {"RESERVE",      SHERD_ROLE_READER, SERVER,    0              },
     /* A report on a namespace of others is ignored (server/service/usage/activity.h). */
-    [SHERD_USAGE] = {"USAGE",        SHERD_ROLE_READER, SERVER,    0},
+    [SHERD_USAGE] = {"USAGE",        SHERD_ROLE_READER, SERVER,    0              },
     /* The accountant checks each action against the sender's role and tenant. */
-    [SHERD_ACCOUNT] = {"ACCOUNT",      SHERD_ROLE_READER, SERVER,    0},
+    [SHERD_ACCOUNT] = {"ACCOUNT",      SHERD_ROLE_READER, SERVER,    0              },
 
-    [SHERD_PREPARE] = {"PREPARE",      SHERD_ROLE_WRITER, KEY_WRITE, 0},
-    [SHERD_PROMISE] = {"PROMISE",      SHERD_ROLE_WRITER, KEY_WRITE, 0},
-    [SHERD_COMMIT] = {"COMMIT",       SHERD_ROLE_WRITER, KEY_WRITE, 0},
-    [SHERD_UPLOADED] = {"UPLOADED",     SHERD_ROLE_WRITER, KEY_WRITE, 0},
-    [SHERD_ABORT] = {"ABORT",        SHERD_ROLE_WRITER, KEY_WRITE, 0},
-    [SHERD_RECALL] = {"RECALL",       SHERD_ROLE_WRITER, KEY_WRITE, 0},
-    [SHERD_QUEUE] = {"QUEUE",        SHERD_ROLE_WRITER, KEY_WRITE, 0},
+    [SHERD_PREPARE] = {"PREPARE",      SHERD_ROLE_WRITER, KEY_WRITE, 0              },
+    [SHERD_PROMISE] = {"PROMISE",      SHERD_ROLE_WRITER, KEY_WRITE, 0              },
+    [SHERD_COMMIT] = {"COMMIT",       SHERD_ROLE_WRITER, KEY_WRITE, 0              },
+    [SHERD_UPLOADED] = {"UPLOADED",     SHERD_ROLE_WRITER, KEY_WRITE, 0              },
+    [SHERD_ABORT] = {"ABORT",        SHERD_ROLE_WRITER, KEY_WRITE, 0              },
+    [SHERD_RECALL] = {"RECALL",       SHERD_ROLE_WRITER, KEY_WRITE, 0              },
+    [SHERD_QUEUE] = {"QUEUE",        SHERD_ROLE_WRITER, KEY_WRITE, 0              },
 
-    [SHERD_RECOVER] = {"RECOVER",      SHERD_ROLE_ADMIN,  SERVER,    0},
-    [SHERD_ACCEPT_LOSS] = {"ACCEPT_LOSS",  SHERD_ROLE_ADMIN,  SERVER,    0},
-    [SHERD_NAMESPACE] = {"NAMESPACE",    SHERD_ROLE_ADMIN,  SERVER,    0},
-    [SHERD_CONFIGURE] = {"CONFIGURE",    SHERD_ROLE_ADMIN,  SERVER,    0},
-    [SHERD_MIGRATE] = {"MIGRATE",      SHERD_ROLE_ADMIN,  SERVER,    0},
-    [SHERD_POOL] = {"POOL",         SHERD_ROLE_ADMIN,  SERVER,    0},
-    [SHERD_NODE] = {"NODE",         SHERD_ROLE_ADMIN,  SERVER,    0},
-    [SHERD_REBALANCE] = {"REBALANCE",    SHERD_ROLE_ADMIN,  SERVER,    0},
-    [SHERD_PAUSE] = {"PAUSE",        SHERD_ROLE_ADMIN,  SERVER,    0},
-    [SHERD_SET_USER] = {"SET_USER",     SHERD_ROLE_ADMIN,  SERVER,    0},
+    [SHERD_RECOVER] = {"RECOVER",      SHERD_ROLE_ADMIN,  SERVER,    0              },
+    [SHERD_ACCEPT_LOSS] = {"ACCEPT_LOSS",  SHERD_ROLE_ADMIN,  SERVER,    0              },
+    [SHERD_NAMESPACE] = {"NAMESPACE",    SHERD_ROLE_ADMIN,  SERVER,    0              },
+    [SHERD_CONFIGURE] = {"CONFIGURE",    SHERD_ROLE_ADMIN,  SERVER,    0              },
+    [SHERD_MIGRATE] = {"MIGRATE",      SHERD_ROLE_ADMIN,  SERVER,    0              },
+    [SHERD_POOL] = {"POOL",         SHERD_ROLE_ADMIN,  SERVER,    0              },
+    [SHERD_NODE] = {"NODE",         SHERD_ROLE_ADMIN,  SERVER,    0              },
+    [SHERD_REBALANCE] = {"REBALANCE",    SHERD_ROLE_ADMIN,  SERVER,    0              },
+    [SHERD_PAUSE] = {"PAUSE",        SHERD_ROLE_ADMIN,  SERVER,    0              },
+    [SHERD_SET_USER] = {"SET_USER",     SHERD_ROLE_ADMIN,  SERVER,    0              },
 
-    [SHERD_CONFIRM] = {"CONFIRM",      SHERD_ROLE_NODE,   PARTITION, 0},
-    [SHERD_FORGET] = {"FORGET",       SHERD_ROLE_NODE,   PARTITION, 0},
-    [SHERD_INSERT] = {"INSERT",       SHERD_ROLE_NODE,   KEY_WRITE, 0},
-    [SHERD_SHED] = {"SHED",         SHERD_ROLE_NODE,   KEY_WRITE, 0},
-    [SHERD_DISCARD] = {"DISCARD",      SHERD_ROLE_NODE,   KEY_WRITE, 0},
-    [SHERD_MIRROR] = {"MIRROR",       SHERD_ROLE_NODE,   PARTITION, 0},
-    [SHERD_METER] = {"METER",        SHERD_ROLE_NODE,   SERVER,    0},
-    [SHERD_SEAL] = {"SEAL",         SHERD_ROLE_NODE,   SERVER,    0},
-    [SHERD_LIVE] = {"LIVE",         SHERD_ROLE_NODE,   SERVER,    0},
-    [SHERD_HEARTBEAT] = {"HEARTBEAT",    SHERD_ROLE_NODE,   SERVER,    0},
-    [SHERD_STARTING] = {"STARTING",     SHERD_ROLE_NODE,   SERVER,    0},
+    [SHERD_CONFIRM] = {"CONFIRM",      SHERD_ROLE_NODE,   PARTITION, 0              },
+    [SHERD_FORGET] = {"FORGET",       SHERD_ROLE_NODE,   PARTITION, 0              },
+    [SHERD_INSERT] = {"INSERT",       SHERD_ROLE_NODE,   KEY_WRITE, 0              },
+    [SHERD_SHED] = {"SHED",         SHERD_ROLE_NODE,   KEY_WRITE, 0              },
+    [SHERD_DISCARD] = {"DISCARD",      SHERD_ROLE_NODE,   KEY_WRITE, 0              },
+    [SHERD_MIRROR] = {"MIRROR",       SHERD_ROLE_NODE,   PARTITION, 0              },
+    [SHERD_METER] = {"METER",        SHERD_ROLE_NODE,   SERVER,    0              },
+    [SHERD_SEAL] = {"SEAL",         SHERD_ROLE_NODE,   SERVER,    0              },
+    [SHERD_LIVE] = {"LIVE",         SHERD_ROLE_NODE,   SERVER,    0              },
+    [SHERD_HEARTBEAT] = {"HEARTBEAT",    SHERD_ROLE_NODE,   SERVER,    0              },
+    [SHERD_STARTING] = {"STARTING",     SHERD_ROLE_NODE,   SERVER,    0              },
 };
 
 static const struct rule listings[] = {

@@ -2,7 +2,7 @@
 
 #include <sherd/ecc.h>
 
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 #include "coord/wire/origin.h"
 
 void sherd_cache_clear(struct sherd_cache *cache, uint16_t id, enum sherd_evict_policy policy)

@@ -4,7 +4,7 @@
 
 #include "coord/map/claim.h"
 #include "coord/map/decision.h"
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 
 enum {
     HEADROOM_PARTS = 64, /* one in so many parts of a store is not for caches */

@@ -67,7 +67,6 @@ static void search(struct sherd_expiry *expiry, const struct sherd_namespace *ns
 
 void sherd_expiry_free(struct sherd_expiry *expiry)
 {
-    if (expiry->clock->skew.lead_ms != 0) return;
     for (uint16_t i = 0; i < expiry->partitions->namespaces.count; i++) {
         const struct sherd_namespace *ns = &expiry->partitions->namespaces.list[i];
 

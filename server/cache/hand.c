@@ -1,6 +1,6 @@
 #include "server/cache/hand.h"
 
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 
 enum {
     SAMPLE_LOOKS_MAX = 8 * SHERD_EVICT_SAMPLE, /* keys, since most may be tombstones */

@@ -36,17 +36,19 @@ struct sherd_signals {
     bool takes_new_incarnation; /* the store was replaced */
 
     /* Set by the background thread: what the keeper and the other nodes say of this node. */
-    _Atomic uint64_t serial_heard;   /* the highest store generation that one has named */
-    _Atomic uint64_t serial_missed;  /* one that proves a rollback; the service takes it */
-    _Atomic bool is_confirmed;       /* confirmation.h; set after the two above */
-    _Atomic bool is_followed;        /* the keeper knows the newest store generation */
-    _Atomic bool is_serial_wanted;   /* it does not, until that grows; cleared by the service */
-    _Atomic bool is_superseded;      /* the keeper will not listen to this incarnation again */
-    _Atomic uint32_t replaced_in;    /* coord/replica/partition.h, as the keeper said last */
-    _Atomic bool is_answered;        /* some report was; set after what the keeper said */
-    _Atomic bool is_removed;         /* from the cluster, so the server stops for good */
-    _Atomic bool has_clock_offset;   /* set after the offset */
-    _Atomic int64_t clock_offset_ms; /* sherd_engine_clock_offset() */
+    _Atomic uint64_t serial_heard;  /* the highest store generation that one has named */
+    _Atomic uint64_t serial_missed; /* one that proves a rollback; the service takes it */
+    _Atomic bool is_confirmed;      /* confirmation.h; set after the two above */
+    _Atomic bool is_followed;       /* the keeper knows the newest store generation */
+    _Atomic bool is_serial_wanted;  /* it does not, until that grows; cleared by the service */
+    _Atomic bool is_superseded;     /* the keeper will not listen to this incarnation again */
+    _Atomic uint32_t replaced_in;   /* coord/replica/partition.h, as the keeper said last */
+    _Atomic bool is_answered;       /* some report was; set after what the keeper said */
+    _Atomic bool is_removed;        /* from the cluster, so the server stops for good */
+    _Atomic bool is_dialled; /* by another node, so it runs at the endpoint that the map has */
+    _Atomic bool has_clock_offset;        /* set after the offset */
+    _Atomic int64_t clock_offset_ms;      /* sherd_engine_clock_offset() */
+    _Atomic uint64_t read_lease_until_ms; /* monotonic (vouchers.h) */
 
     /* Set by the background thread: the state of its work. */
     _Atomic uint64_t backlog;      /* keys and partitions that it must still repair */

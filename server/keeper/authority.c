@@ -30,7 +30,7 @@ static void begin(struct sherd_keeper_authority *a, struct sherd_membership_conf
     map->live = a->live; /* newer than when it was encoded */
     config.vacate_after_ms = a->conf->vacate_after_ms;
     config.move_after_ms = a->conf->move_after_ms;
-    config.cache_after_ms = a->conf->cache_after_ms;
+    config.needed_after_ms = SHERD_NEEDED_AFTER_MS;
     config.rebalances = true;
     config.republish = sherd_node_list_apply(map, a->conf, config.republish) && map->version != 0;
     while (config.cluster == 0)
@@ -203,8 +203,8 @@ static const char *why_vacated(const struct sherd_membership *m, uint16_t node)
     if (member->behind_ms >= limit_ms)
         return "it reports, but seals no map (does its disk hang, are large packets lost?)";
     if (member->full_ms >= limit_ms) return "it has no room for its rebuild";
-    if (m->config.cache_after_ms != 0 && member->down_ms >= m->config.cache_after_ms)
-        return "it is unreachable, and caches cannot wait for it";
+    if (member->down_ms >= m->config.needed_after_ms)
+        return "it is unreachable, and writes cannot wait for it";
     return "the new epoch does without it";
 }
 

@@ -141,11 +141,11 @@ static void count_read(const struct sherd_meter *meter, const struct sherd_meter
     const struct sherd_request *r = m->request;
     uint8_t k = k_of(meter, m->ns);
     uint8_t holders = MAX(m->holders, k);
+    unsigned asked = MAX(sherd_quorum_of(holders, k, holders - k).r, 1);
 
     if (is_bookkeeping(m)) return;
     if (r->kind == SHERD_READ && !(m->is_operator && (r->flags & SHERD_UNNOTICED)))
-        count_quorum_read(m->ns, SHERD_METER_PARTS / (unsigned)sherd_quorum_of(holders, k).r,
-                          r->flags & SHERD_FURTHER);
+        count_quorum_read(m->ns, SHERD_METER_PARTS / asked, r->flags & SHERD_FURTHER);
     else if (r->kind == SHERD_PROMISE && !m->is_operator && (r->flags & SHERD_WITH_SHARD))
         m->ns->reads += SHERD_METER_PARTS / (unsigned)holders;
 }

@@ -5,7 +5,7 @@
 #ifndef SHERD_SERVER_NODE_LEASES_H
 #define SHERD_SERVER_NODE_LEASES_H
 
-#include "coord/operation/lease.h"
+#include "coord/operation/large/lease.h"
 
 enum { SHERD_LEASES_MAX = 4096 };
 

@@ -89,7 +89,8 @@ int sherd_metadata_seal(struct sherd_metadata *m, struct sherd_bytes map);
  * undone, but not what the memory tier has stored. */
 bool sherd_metadata_awaits_durable_seal(const struct sherd_metadata *m, uint16_t partition);
 
-/* Drops a partition whose records are damaged. The node holds no slot of it from then on. */
+/* Drops a partition whose records are damaged, or surplus. The node holds no slot of it from then
+ * on. */
 void sherd_metadata_forget(struct sherd_metadata *m, uint16_t partition);
 
 /* The floor or the fence of a partition has risen, and must be kept with this turn's changes. Its

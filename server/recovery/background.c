@@ -15,10 +15,12 @@
 #include "server/common/versions.h"
 #include "server/recovery/census.h"
 #include "server/recovery/compare.h"
-#include "server/recovery/confirmation.h"
 #include "server/recovery/heartbeat.h"
 #include "server/recovery/move/copier.h"
 #include "server/recovery/recovery.h"
+#include "server/recovery/standing/confirmation.h"
+#include "server/recovery/standing/offer.h"
+#include "server/recovery/standing/vouchers.h"
 #include "server/recovery/sweep.h"
 #include "server/recovery/user_exchange.h"
 #include "server/settings/reload.h"
@@ -46,6 +48,8 @@ struct sherd_background {
     struct sherd_sealed sealed;
     struct sherd_heartbeat heartbeat;
     struct sherd_confirmation confirmation;
+    struct sherd_vouchers vouchers;
+    struct sherd_offer offer;
     bool has_changed; /* the map or the own slots, since the last turn of `recovery` */
     struct sherd_recovery *recovery;
     struct sherd_sweep *sweep;
@@ -210,6 +214,7 @@ static uint32_t run_turn(struct sherd_background *b)
         log_info("map %llu, live %llu", (unsigned long long)b->sealed.report.map_version,
                  (unsigned long long)b->sealed.report.live);
     if (sherd_sealed_note_forgotten(&b->sealed, t->signals) || changed) b->has_changed = true;
+    sherd_vouchers_turn(&b->vouchers, &b->sealed, t);
     /* Until then the own service refuses their requests, and they would back off. */
     if (sherd_confirmation_turn(&b->confirmation, &b->sealed, t)) {
         wait_ms = sherd_recovery_turn(b->recovery, &b->sealed, b->has_changed, t);
@@ -217,7 +222,9 @@ static uint32_t run_turn(struct sherd_background *b)
         sweep_ms = sherd_sweep_turn(b->sweep, &b->sealed, t);
         sherd_compare_turn(&b->compare, &b->sealed, t);
         copy_ms = sherd_copier_turn(&b->copier, &b->sealed, t);
+        if (sherd_offer_turn(&b->offer, &b->sealed, t)) wait_ms = 0;
     }
+    b->sealed.report.is_unconfirmed = !b->confirmation.is_confirmed;
     news_ms = sherd_heartbeat_turn(&b->heartbeat, t, sherd_recovery_is_busy(b->recovery));
     sherd_user_exchange_turn(&b->user_exchange, t->now_ms, is_keeper_ours(b));
     if (b->access->keyed)
@@ -339,6 +346,7 @@ void sherd_background_stop(struct sherd_background *b)
     atomic_store(&b->stopping, true);
     if (b->started) pthread_join(b->thread, NULL);
     sherd_copier_fini(&b->copier);
+    sherd_offer_fini(&b->offer);
     sherd_recovery_free(b->recovery);
     if (b->turn.engine) sherd_engine_close(b->turn.engine);
     sherd_jobs_fini(&b->jobs);

@@ -7,7 +7,7 @@
 
 #include "client/engine/holders.h"
 #include "coord/map/namespace.h"
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 #include "server/common/upload_stamp.h"
 
 enum {

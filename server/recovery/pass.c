@@ -58,7 +58,6 @@ int sherd_pass_start(struct sherd_pass *pass, const struct sherd_pass_order *ord
     pass->incarnation = sealed->map->partitions[partition].incarnation[slot];
     /* A page of each holder is in memory at once, for each pass. */
     options.page_bytes = sherd_throttle_page_bytes(&tools->throttle, kind);
-    pass->ecc = sherd_codes_of(&tools->codes, &sealed->map->partitions[partition]);
     for (unsigned i = 0; i < SHERD_PASS_INSERTS_MAX; i++) {
         pass->inserts[i] = (struct sherd_pass_insert){pass, pass->free_insert, 0};
         pass->free_insert = &pass->inserts[i];
@@ -182,7 +181,7 @@ static bool gather(const struct sherd_pass *pass, const struct sherd_seen *seen,
 
     for (unsigned i = 0; i < n && have < k; i++) {
         if (i == pass->slot || !listed->shards[i].data ||
-            !sherd_ballot_equal(listed->shard_version[i], seen->version) ||
+            !sherd_listed_shard_is_of(listed, (uint8_t)i, seen) ||
             !sherd_shard_fits(&seen->meta, k, listed->shards[i].size) ||
             (have > 0 && listed->shards[i].size != *size))
             continue;
@@ -327,11 +326,12 @@ static bool is_shed(const struct sherd_pass *pass, const struct sherd_seen *seen
     return seen->shed != 0 && pass->slot >= sherd_ecc_k(pass->ecc);
 }
 
-static void give_own(struct sherd_pass *pass, const struct sherd_seen *seen)
+static void give_own(struct sherd_pass *pass, const struct sherd_partition *p, const struct sherd_seen *seen)
 {
     uint64_t wall_ms = pass->turn->wall_ms;
 
     if (is_held_here(pass, seen, wall_ms)) return;
+    pass->ecc = sherd_codes_of(&pass->tools->codes, p, sherd_meta_k(&seen->meta, p->k));
     if (!sherd_meta_is_bare(&seen->meta) && !is_shed(pass, seen)) {
         if (rebuild_own(pass, seen)) return;
         if (!sherd_meta_is_expired(&seen->meta, wall_ms)) {
@@ -352,7 +352,7 @@ static void rebuild_key(struct sherd_pass *pass, const struct sherd_partition *p
 
     switch (sherd_rebuild_need_of(p, &pass->listed.answers, pass->turn->wall_ms, &complete)) {
     case SHERD_REBUILD_NOTHING: break;
-    case SHERD_REBUILD_SHARD: give_own(pass, complete); break;
+    case SHERD_REBUILD_SHARD: give_own(pass, p, complete); break;
     case SHERD_REBUILD_REPAIR: repair(pass); break;
     case SHERD_REBUILD_TRY: start_repair(pass, on_tried); break;
     }
@@ -367,13 +367,13 @@ static bool is_young(const struct sherd_pass *pass, const struct sherd_seen *see
            sherd_clock_wall_ms(seen->ballot.clock) + YOUNG_MS > pass->turn->wall_ms;
 }
 
-/* Committed and whole at all voters that answered. */
+/* Committed and whole at all voters that answered, and neither dense nor lost without need. */
 static bool is_even(const struct sherd_partition *p, const struct sherd_answers *a,
                     const struct sherd_seen *seen, uint64_t wall_ms)
 {
     uint32_t all = p->voters & a->heard;
 
-    return (all & ~seen->committed) == 0 &&
+    return (all & ~seen->committed) == 0 && !sherd_partition_can_recode(p, &seen->meta, wall_ms) && !sherd_choose_recovered(p, a, seen) &&
            (sherd_meta_is_empty(&seen->meta, wall_ms) || (all & ~seen->shards & ~seen->shed) == 0);
 }
 
@@ -394,11 +394,10 @@ static bool needs_repair(const struct sherd_pass *pass, const struct sherd_parti
     return a->overflow;
 }
 
-/* Whether the newest entry is committed at q voters, with their shards. */
+/* Whether the newest entry is committed with its shards at all voters that a write would need. */
 static bool is_held_by_q(const struct sherd_partition *p, const struct sherd_answers *a)
 {
-    return a->count > 0 && sherd_slots_count(p->voters & a->seen[0].committed &
-                                             a->seen[0].shards) >= sherd_partition_quorum(p).q;
+    return a->count > 0 && sherd_quorum_spares_full(sherd_partition_quorum(p), p->voters & ~(a->seen[0].committed & a->seen[0].shards), false);
 }
 
 static void take_key(struct sherd_pass *pass, const struct sherd_partition *p)

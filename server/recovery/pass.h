@@ -66,7 +66,7 @@ struct sherd_pass_key {
 struct sherd_pass {
     struct sherd_pass_tools *tools;
     const struct sherd_turn *turn; /* this turn's, while it lasts */
-    struct sherd_ecc *ecc;         /* of the partition */
+    struct sherd_ecc *ecc;         /* of the value that is being rebuilt */
     enum sherd_pass_kind kind;
     enum sherd_pass_state state;
     uint16_t partition;

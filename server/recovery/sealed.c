@@ -256,6 +256,8 @@ bool sherd_sealed_note_forgotten(struct sherd_sealed *s, const struct sherd_sign
     uint8_t forgotten[SHERD_PARTITIONS / 8] = {0};
 
     for (uint16_t i = 0; s->map && i < s->map->partition_count; i++)
+        if (atomic_load(&signals->retained[i]) == 0) s->report.retained[i] = 0;
+    for (uint16_t i = 0; s->map && i < s->map->partition_count; i++)
         if (sherd_partitions_is_forgotten(&s->map->partitions[i], s->report.node,
                                           atomic_load(&signals->forgotten_slots[i])))
             sherd_put_bit(forgotten, i, true);

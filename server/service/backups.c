@@ -51,7 +51,7 @@ static bool covers(const struct sherd_backup_log *log, struct sherd_bytes key)
 bool sherd_backups_hold_back(const struct sherd_backups *b, const struct sherd_request *r,
                              uint64_t now_ms)
 {
-    if (r->flags & SHERD_ONE_SHOT) return false;
+    if ((r->flags & (SHERD_ONE_SHOT | SHERD_RECODES)) == SHERD_ONE_SHOT) return false;
     for (unsigned i = 0; i < b->count; i++)
         if (now_ms < b->logs[i]->paused_until_ms && covers(b->logs[i], r->key)) return true;
     return false;

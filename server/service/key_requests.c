@@ -66,12 +66,11 @@ static bool is_for_lack_of_space(const struct sherd_answer *a)
            (a->reason == SHERD_REASON_FULL || a->reason == SHERD_REASON_STORE_FULL);
 }
 
-/* Not a marker that is proposed again, or handed on. Nor on a node whose clock is behind: it
- * takes values for lost that the others have freed as expired. */
-static bool is_new_loss(const struct sherd_key_requests *k, const struct sherd_request *r)
+/* Not a marker that is proposed again, or handed on. */
+static bool is_new_loss(const struct sherd_request *r)
 {
     return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_LOST) &&
-           sherd_ballot_equal(r->ballot, r->version) && !k->clock->skew.is_behind;
+           sherd_ballot_equal(r->ballot, r->version);
 }
 
 /* A few large values a second are a load, too. */
@@ -183,7 +182,7 @@ static void note_answer(struct sherd_key_requests *k, const struct sherd_request
         count_nack(k, a->reason);
         sherd_local_clock_note_ballot(k->clock, k->partitions, r->partition, a->max);
     }
-    if (a->kind == SHERD_ACK && is_new_loss(k, r)) k->counters->lost_values++;
+    if (a->kind == SHERD_ACK && is_new_loss(r)) k->counters->lost_values++;
 }
 
 /* Only a user's plain READ may be served from a hot copy. Checks and repairs read the disk. */
@@ -258,6 +257,17 @@ static bool find_credit(struct sherd_key_requests *k, struct sherd_metering *met
     return verdict != SHERD_CREDIT_WAIT;
 }
 
+/* The flags of an answer. */
+static uint8_t why_no_space(const struct sherd_key_requests *k, uint16_t partition,
+                            enum sherd_space space)
+{
+    const struct sherd_store *store = sherd_stores_of(k->stores, partition);
+
+    return (uint8_t)((space == SHERD_SPACE_COMING ? SHERD_ANSWER_BUSY : 0) |
+                     (k->eviction->capacity.has_met_quota ? SHERD_ANSWER_QUOTA : 0) |
+                     (store->ops->fault(store) < 0 ? SHERD_ANSWER_FAILING : 0));
+}
+
 static void count_store_failure(struct sherd_key_requests *k, int rc)
 {
     if (rc == -ENOMEM)
@@ -273,7 +283,7 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r,
     const struct sherd_partition_state *state = &k->partitions->states[r->partition];
     struct sherd_store_key key = {r->partition, r->key_hash, r->key};
     struct sherd_participant_env env = {
-        .wall_ms = k->clock->wall_ms,
+        .wall_ms = sherd_local_clock_for(k->clock, r->ballot),
         .voter = state->voter,
         .clean = state->clean,
         .holders = state->holders,
@@ -331,10 +341,7 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r,
     note_follow_ups(k, r, &key, &change);
     sherd_work_queues_note_garbage(k->queues, r, &record, &change);
     note_shards(k, r, &answer);
-    if (space == SHERD_SPACE_COMING && is_for_lack_of_space(&answer))
-        answer.flags |= SHERD_ANSWER_BUSY;
-    if (is_for_lack_of_space(&answer) && k->eviction->capacity.has_met_quota)
-        answer.flags |= SHERD_ANSWER_QUOTA;
+    if (is_for_lack_of_space(&answer)) answer.flags |= why_no_space(k, r->partition, space);
     note_answer(k, r, &answer);
     answer.epoch = state->epoch;
     add_answer(k, r, &answer, &source, reply);

@@ -6,7 +6,7 @@
 #ifndef SHERD_SERVER_SERVICE_LARGE_VALUES_H
 #define SHERD_SERVER_SERVICE_LARGE_VALUES_H
 
-#include "coord/operation/upload_news.h"
+#include "coord/operation/large/upload_news.h"
 #include "server/node/leases.h"
 #include "server/node/records.h"
 

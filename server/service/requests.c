@@ -54,7 +54,7 @@ static void on_ping(struct sherd_requests *q, const struct sherd_request *r,
     uint8_t body[SHERD_PONG_BODY_BYTES];
     struct sherd_answer a = {.kind = SHERD_PONG,
                              .epoch = atomic_load(&q->signals->busy_percent),
-                             .body = sherd_pong_body(q->clock->wall_ms, body)};
+                             .body = sherd_pong_body(q->clock->own_ms, body)};
 
     sherd_replies_add(q->replies, r, &a, NULL, reply);
 }
@@ -94,6 +94,7 @@ static void on_heartbeat(struct sherd_requests *q, const struct sherd_request *r
         sherd_replies_add_small(q->replies, r, SHERD_NACK, SHERD_REASON_STRANGER, reply);
         return;
     }
+    atomic_store(&q->signals->is_dialled, true);
     sherd_bytes_put_u64(body, highest);
     sherd_replies_add(q->replies, r, &a, NULL, reply);
 }
@@ -292,6 +293,12 @@ static void on_node_request(struct sherd_requests *q, const struct sherd_request
     case SHERD_SEAL:
         if (!is_local) break;
         on_seal(q, r, reply);
+        return;
+    case SHERD_RELEASE:
+        if (!is_local) break;
+        if (sherd_partitions_only_retains(q->partitions, r->since, r->epoch))
+            sherd_metadata_forget(q->metadata, (uint16_t)r->since);
+        sherd_replies_add_small(q->replies, r, SHERD_ACK, SHERD_REASON_NONE, reply);
         return;
     case SHERD_LIVE:
         if (!is_local) break;

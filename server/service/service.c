@@ -723,6 +723,8 @@ static int turn(struct sherd_service *s)
     int tcp, local, rc;
 
     sherd_local_clock_read(&s->node.clock);
+    s->node.partitions.is_isolated =
+        s->node.clock.now_ms >= atomic_load(&s->node.clock.signals->read_lease_until_ms);
     sherd_listing_begin_turn(&s->listing);
     s->turn_bytes_in = s->node.counters.bytes_in;
     local = take_messages(s, &s->inproc);

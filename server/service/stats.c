@@ -334,7 +334,7 @@ char *sherd_node_stats_json(const struct sherd_node_stats *s, const struct sherd
     json_object_set_new(out, "map_version", number(s->partitions->version));
     json_object_set_new(out, "live", number(s->partitions->live));
     json_object_set_new(out, "uptime_ms", number(s->clock->now_ms - s->clock->started_ms));
-    json_object_set_new(out, "wall_ms", number(s->clock->wall_ms));
+    json_object_set_new(out, "wall_ms", number(s->clock->own_ms));
     json_object_set_new(out, "cpu_us", number(cpu_us()));
     json_object_set_new(out, "rss_bytes", number(sherd_budget_resident_bytes(s->budget)));
     json_object_set_new(out, "partitions", partitions_json(s));

@@ -10,7 +10,7 @@
  * The marker of a transaction's decision record does not count. It must stay for good, because a
  * tombstone in its place would say that the transaction was aborted. The keys that waited for the
  * decision get markers of their own, and those count. */
-static inline bool sherd_store_counts_as_lost(struct sherd_bytes key, uint8_t meta_flags)
+static inline bool sherd_store_counts_as_lost(struct sherd_bytes key, unsigned meta_flags)
 {
     struct sherd_ballot transaction;
 

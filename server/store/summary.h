@@ -14,7 +14,7 @@
 /* All zero is that of an empty partition. */
 struct sherd_summary {
     uint64_t sum;       /* of a hash of each key and its newest ballot */
-    uint64_t unsettled; /* keys whose newest entry is undecided, or lacks its shard */
+    uint64_t unsettled; /* keys whose newest entry is undecided or dense, or lacks its shard */
 };
 
 /* Adds a record, or takes it away again if `times` is -1. */
@@ -27,7 +27,7 @@ static inline void sherd_summary_count(struct sherd_summary *s, struct sherd_byt
 
     const struct sherd_entry *e = &record->entries[record->count - 1];
 
-    if (!e->committed || (!e->has_shard && !sherd_meta_is_bare(&e->meta))) {
+    if (!e->committed || e->meta.k != 0 || (!e->has_shard && !sherd_meta_is_bare(&e->meta))) {
         s->unsettled += (uint64_t)times;
         return;
     }

@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #include "coord/map/decision.h"
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 #include "server/common/upload_stamp.h"
 #include "server/store/slice.h"
 
@@ -124,6 +124,13 @@ static void find_undecided(struct sherd_scan *scan, const struct sherd_store_key
             sherd_work_queues_resolve_later(scan->queues, key, record->entries[i].ballot);
 }
 
+static bool is_dense(const struct sherd_scan *scan, const struct sherd_record *record)
+{
+    const struct sherd_entry *e = sherd_record_newest_committed(record);
+
+    return e && e->meta.k != 0 && !sherd_meta_is_empty(&e->meta, scan->clock->wall_ms);
+}
+
 static void visit(struct sherd_scan *scan, const struct sherd_scan_cursor *cursor,
                   struct sherd_record *record)
 {
@@ -152,6 +159,8 @@ static void visit(struct sherd_scan *scan, const struct sherd_scan_cursor *curso
         is_overdue(scan, key, record, leads ? OVERDUE_MS : LEFTOVERS_MS))
         sherd_work_queues_collect_later(scan->queues, key->partition, key->hash);
     if (!leads) return;
+    if (state->has_all_voters && is_dense(scan, record))
+        sherd_work_queues_repair_later(scan->queues, key, scan->clock->now_ms);
 
     struct sherd_queue_item item = {
         .due_ms = scan->clock->now_ms, .hash = key->hash, .partition = key->partition};
@@ -287,7 +296,7 @@ static void tidy_due(struct sherd_scan *scan)
 void sherd_scan_step(struct sherd_scan *scan)
 {
     tidy_due(scan);
-    if (scan->clock->skew.is_unknown || scan->clock->skew.lead_ms != 0) return;
+    if (scan->clock->skew.is_unknown) return;
     if (scan->stores->tiers.is_used) advance(scan, &scan->memory, scan->stores->tiers.memory);
     if (scan->stores->main->ops->fault(scan->stores->main) < 0) return;
     if (scan->queues->undecided_lost && !scan->queues->is_searching &&

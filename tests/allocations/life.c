@@ -300,7 +300,7 @@ static void act_come_back(struct life *l, unsigned node)
     if (start(l, node)) wait_until_healthy(l);
 }
 
-/* Its PREPARE is lost, the others are enough. */
+/* Its PREPARE is lost, so the others get a dense value. */
 static void set_without(struct life *l, unsigned node)
 {
     alloc_fault_thread(l->nodes.one[node].thread);

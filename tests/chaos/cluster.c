@@ -382,7 +382,7 @@ static void look(struct chaos *c, struct cluster *cluster)
 {
     struct cluster_node_stats stats[NET_HOSTS_MAX] = {0};
     struct witness witnesses[NET_HOSTS_MAX] = {0};
-    uint64_t began_us = test_now_us(), version = 0;
+    uint64_t began_us = test_now_us(), version = 0, votes = 0;
     unsigned weak = 0;
     bool clean = true, whole = true, heard = true;
 
@@ -394,13 +394,14 @@ static void look(struct chaos *c, struct cluster *cluster)
         const struct cluster_node_stats *s = &stats[i];
         if (s->map_version > 0) witnesses[i] = ask_witness(cluster, i);
         heard = heard && witnesses[i].has_heard;
-        bool votes =
-            s->voting >= c->partitions && s->learning == 0 && s->live == version && version > 0;
-        weak += !votes;
-        clean = clean && votes && s->learning + s->sealing + s->unclean + s->lost == 0 &&
+        bool is_current = s->learning == 0 && s->live == version && version > 0;
+        weak += !is_current || s->voting < c->partitions;
+        votes += s->voting;
+        clean = clean && is_current && s->learning + s->sealing + s->unclean + s->lost == 0 &&
                 s->rescan + s->backlog == 0;
         whole = whole && s->repair_list + s->undecided + s->undecided_queue == 0;
     }
+    clean = clean && (weak == 0 || (c->nodes > c->k + c->m && votes >= (uint64_t)c->partitions * (c->k + c->m)));
     note_keeper(c, witnesses, began_us);
     c->weak = weak;
     c->map_version = version;

@@ -6,6 +6,7 @@
  *   --tellers N   threads of each of the three clients that work in transactions (1)
  *   --security none|keys   with keys, `sherd cluster init` sets the cluster up (none)
  *   --lease folder|etcd    the back end of the keeper's lease (folder; with keys, etcd)
+ *   --faults all|hosts     hosts: only whole hosts are lost (hosts.h), and nodes may be spares (all)
  *   --capture FILE         tcpdump writes all traffic between the hosts to FILE
  *
  * Then everything is mended, and within a minute the cluster must be healthy, every key readable,
@@ -16,15 +17,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "coord/base/limits.h"
 #include "coord/map/map.h"
 #include "tests/chaos/cache.h"
 #include "tests/chaos/events.h"
-#include "tests/chaos/faults.h"
+#include "tests/chaos/faults/faults.h"
 #include "tests/chaos/history.h"
-#include "tests/chaos/keepers.h"
+#include "tests/chaos/faults/hosts.h"
+#include "tests/chaos/faults/keepers.h"
 #include "tests/chaos/members.h"
 #include "tests/chaos/mover.h"
 #include "tests/chaos/setup.h"
@@ -51,7 +54,7 @@ static double minutes = 0.2;
 static unsigned tellers = 1;
 static struct watcher *watcher;  /* of all keys of `default` */
 static const char *capture_path; /* NULL: none */
-static bool passed;
+static bool loses_hosts, passed;
 
 /* ---- Options ---- */
 
@@ -60,7 +63,7 @@ static void usage(int code)
     fprintf(code == 0 ? stdout : stderr,
             "usage: tests/chaos/run.sh [--minutes N] [--seed N] [--code K+M] [--nodes N] "
             "[--store memory|lmdb] [--tellers N] [--security none|keys] [--lease folder|etcd] "
-            "[--moves no|yes] [--capture FILE]\n");
+            "[--moves no|yes] [--faults all|hosts] [--capture FILE]\n");
     exit(code);
 }
 
@@ -114,6 +117,12 @@ static bool parse_moves(const char *text)
     return chaos.has_moves || strcmp(text, "no") == 0;
 }
 
+static bool parse_faults(const char *text)
+{
+    loses_hosts = strcmp(text, "hosts") == 0;
+    return loses_hosts || strcmp(text, "all") == 0;
+}
+
 static bool parse_option(const char *name, const char *value)
 {
     uint64_t number = 0;
@@ -126,6 +135,7 @@ static bool parse_option(const char *name, const char *value)
     if (strcmp(name, "--security") == 0) return parse_security(value);
     if (strcmp(name, "--lease") == 0) return parse_lease(value);
     if (strcmp(name, "--moves") == 0) return parse_moves(value);
+    if (strcmp(name, "--faults") == 0) return parse_faults(value);
     if (strcmp(name, "--capture") == 0) return *(capture_path = value) != '\0';
     is_number = parse_number(value, &number);
     if (strcmp(name, "--tellers") == 0) {
@@ -135,6 +145,8 @@ static bool parse_option(const char *name, const char *value)
     chaos.nodes = (unsigned)number;
     return strcmp(name, "--nodes") == 0 && is_number && number >= 1 && number <= NET_HOSTS_MAX;
 }
+
+static bool has_spares(void) { return chaos.nodes > chaos.k + chaos.m; }
 
 static void parse(int argc, char **argv)
 {
@@ -146,7 +158,7 @@ static void parse(int argc, char **argv)
     if (chaos.has_keys) chaos.members = MEMBERS_COUNT;
     if (chaos.nodes == 0) chaos.nodes = chaos.k + chaos.m;
     /* One shard on each node is checked at the end; and a node is lost again and again. */
-    if (chaos.nodes != chaos.k + chaos.m || chaos.nodes < 3 || chaos.m < 1 ||
+    if (chaos.nodes < chaos.k + chaos.m || (has_spares() && !loses_hosts) || (loses_hosts && chaos.has_moves) || chaos.nodes < 3 || chaos.m < 1 ||
         chaos.k < 1U + chaos.has_moves ||
         chaos.nodes + CHAOS_WORKERS + chaos.members > NET_HOSTS_MAX)
         usage(2);
@@ -171,9 +183,9 @@ static void keep_folder(void)
         printf("logs and history are lost: %s: %s\n", place, strerror(errno));
     printf(
         "again: tests/chaos/run.sh --minutes %g --seed %llu --code %u+%u --store %s --tellers %u "
-        "--security %s --lease %s --moves %s\n",
+        "--security %s --lease %s --moves %s --nodes %u --faults %s\n",
         minutes, (unsigned long long)chaos.seed, chaos.k, chaos.m, store_name(), tellers,
-        chaos.has_keys ? "keys" : "none", lease_name(), chaos.has_moves ? "yes" : "no");
+        chaos.has_keys ? "keys" : "none", lease_name(), chaos.has_moves ? "yes" : "no", chaos.nodes, loses_hosts ? "hosts" : "all");
     fflush(stdout);
 }
 
@@ -245,8 +257,9 @@ static void start_all(void)
     chaos_say(&chaos, "%u nodes, code %u+%u, %u partitions, vacated after %u ms; healthy in %.1f s",
               chaos.nodes, chaos.k, chaos.m, chaos.partitions, chaos.vacate_after_ms,
               (double)ms / 1000);
-    chaos.control->min_shards = chaos.k + (chaos.m >= 2);
-    chaos.control->second_min_shards = chaos.control->min_shards - chaos.has_moves;
+    chaos.control->min_shards = MAX(chaos.k, 2);
+    chaos.control->second_min_shards = MAX(chaos.k - chaos.has_moves, 2);
+    chaos.control->quorum_percent = loses_hosts ? 0 : 20;
     chaos.control->began_us = test_now_us();
     chaos.control->think_us = minutes > LONG_MINUTES ? 120000 : 30000;
     for (unsigned i = 0; i < CHAOS_WORKERS; i++)
@@ -258,6 +271,7 @@ static void run_faults(uint64_t until_us)
 {
     faults_begin(&faults);
     if (chaos.has_moves) mover_start(&mover);
+    if (loses_hosts) hosts_lose_until(&chaos, until_us);
     while (test_now_us() < until_us) {
         faults_turn(&faults);
         test_pause_ms(TURN_MS);
@@ -371,7 +385,7 @@ static void end_all(void)
     if (tellers > 0) judge_bank(&cluster);
     judge_watcher(&cluster);
     if (chaos.has_moves) drop_moving_namespace();
-    cluster_expect_quiet_in(&cluster, RECORDS_MS);
+    if (!has_spares()) cluster_expect_quiet_in(&cluster, RECORDS_MS);
     sherd_close(cluster.client);
     chaos_unwatch(&chaos);
     TEST_CHECK(chaos.map_version / SHERD_TERM_GAP == chaos.keepers_lost); /* a takeover each */
@@ -397,14 +411,14 @@ static void judge(uint64_t from_us, uint64_t to_us)
     snprintf(path, sizeof(path), "%s/history.jsonl", process_root());
     history_load(&h);
     history_write(&h, path);
-    faults_say(&faults);
+    if (!loses_hosts) faults_say(&faults);
     gap_us = history_say(&h, from_us, to_us);
     history_free(&h);
     pid = process_start("check", argv, NULL);
     code = process_wait(pid, CHECK_MS);
     if (code != 0) test_fail("check_history ended with %d: see check.out in the folder", code);
     test_say("linearizable (checked in %.1f s)", (double)(test_now_us() - began_us) / 1e6);
-    if (minutes < FULL_MINUTES) return;
+    if (minutes < FULL_MINUTES || loses_hosts) return;
     faults_expect_all(&faults);
     if (gap_us > GAP_MAX_S * 1000000ull)
         test_fail("more than %d s without a success", (int)GAP_MAX_S);
@@ -432,6 +446,7 @@ int main(int argc, char **argv)
     from_us = test_now_us();
     to_us = from_us + (uint64_t)(minutes * 60e6);
     run_faults(to_us);
+    to_us = MAX(to_us, test_now_us());
     end_all();
     if (capture != 0) net_capture_stop(capture);
     judge(from_us, to_us);

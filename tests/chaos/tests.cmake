@@ -1,5 +1,5 @@
 # Servers and clients in network namespaces, under random faults. chaos/long.sh runs each variant.
-sherd_sources(chaos_sources chaos)
+sherd_sources(chaos_sources chaos chaos/faults)
 add_executable(test_cluster_chaos ${chaos_sources})
 target_link_libraries(test_cluster_chaos PRIVATE sherd_flags sherd_cluster_tests)
 target_compile_definitions(test_cluster_chaos PRIVATE
@@ -11,3 +11,14 @@ add_dependencies(test_cluster_chaos check_history)
 sherd_add_command(cluster.chaos LONG SERIAL TIMEOUT 900 COMMAND test_cluster_chaos --minutes 4 --seed 1)
 sherd_add_command(cluster.chaos.keys LONG SERIAL TIMEOUT 900 COMMAND tests/chaos/keys.sh)
 sherd_add_command(cluster.chaos_end LONG SERIAL COMMAND tests/chaos/interrupted.sh)
+
+function(sherd_add_host_loss code nodes)
+  sherd_add_command(cluster.host_loss.${code} ${ARGN} TIMEOUT 400 COMMAND test_cluster_chaos
+    --faults hosts --code ${code} --nodes ${nodes} --store lmdb --minutes 0.02)
+endfunction()
+sherd_add_host_loss(4+2 6 PLAIN SECONDS 40)
+sherd_add_host_loss(1+1 3 PLAIN SECONDS 50)
+add_dependencies(plain_tests test_cluster_chaos)
+sherd_add_host_loss(8+3 11 LONG)
+sherd_add_host_loss(2+1 3 LONG)
+sherd_add_host_loss(1+2 5 LONG)

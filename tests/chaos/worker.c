@@ -199,7 +199,7 @@ static void expect_redundancy(const struct slot *s)
         events_namespace(s->key) ? control->second_min_shards : control->min_shards;
 
     if (op->kind == SHERD_OP_GET || op->outcome != SHERD_OK) return;
-    if (!control->lacks_redundancy && (op->shards_held == 0 || op->shards_held >= min_shards))
+    if (op->shards_held == 0 || op->shards_held >= min_shards)
         return;
     fprintf(stderr, "%s was acknowledged with %u shards\n", s->key, op->shards_held);
     exit(1);
@@ -234,7 +234,7 @@ static void begin(struct slot *s)
     s->op = (struct sherd_op){.done = on_done, .context = s};
     pick(s);
     s->op.key = (struct sherd_bytes){s->key, strlen(s->key)};
-    s->op.ack_quorum = chance(t, 20);
+    s->op.ack_quorum = chance(t, t->worker->control->quorum_percent);
     snprintf(s->value, sizeof(s->value), "null");
     if (s->op.kind == SHERD_OP_SET || s->op.kind == SHERD_OP_CAS) make_value(s);
     if (s->op.kind == SHERD_OP_SET) snprintf(s->value, sizeof(s->value), "\"%s\"", s->name);

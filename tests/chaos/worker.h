@@ -29,7 +29,7 @@ struct worker_control {
     _Atomic uint32_t second_min_shards; /* likewise, in EVENTS_NAMESPACE */
     atomic_bool has_cache;              /* each has a thread that uses it (cache.h) */
     _Atomic uint64_t cache_hits;
-    atomic_bool lacks_redundancy;       /* fewer nodes than that are up */
+    _Atomic uint32_t quorum_percent;    /* of the writes, with `ack = quorum` */
     _Atomic uint64_t stepping_until_us; /* the servers' clocks leapt, so CLOCK is excused */
 };
 

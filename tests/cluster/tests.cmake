@@ -8,10 +8,12 @@ target_compile_definitions(sherd_cluster_tests PUBLIC SHERD_CLI="$<TARGET_FILE:s
 target_link_libraries(sherd_cluster_tests
   PUBLIC sherd sherd_history_tests PkgConfig::JANSSON Threads::Threads PRIVATE sherd_flags)
 add_dependencies(sherd_cluster_tests sherd_cli sherd_server)
+add_executable(rot cluster/harness/rot.c)
+target_link_libraries(rot PRIVATE sherd_flags sherd_server_core)
 set(harness LINKS sherd_cluster_tests)
 foreach(tests IN ITEMS plain_tests release_tests)
   add_dependencies(${tests} sherd sherd_static sherd_node sherd_cli sherd_server sherd_gateway
-    sherd_bench sherd_manual io_fault)
+    sherd_bench sherd_manual io_fault rot)
 endforeach()
 
 # harness/
@@ -90,6 +92,7 @@ sherd_add_script(cluster in_transit)
 sherd_add_script(cluster strangers SECONDS 5)
 
 # recovery/
+sherd_add_script(cluster dense PLAIN SECONDS 10)
 sherd_add_script(cluster full_learner LONG TIMEOUT 600)
 sherd_add_script(cluster full_voter LONG TIMEOUT 600)
 sherd_add_test(cluster losses BUSY SECONDS 5 LONG_ARGS --full ${harness})
@@ -98,6 +101,7 @@ sherd_add_test(cluster majority WAITS SECONDS 18 LONG_ARGS --full ${harness})
 sherd_add_test(cluster rebuild BUSY SECONDS 12 LONG_ARGS --full LABELS tsan ${harness})
 sherd_add_script(cluster rebuilt LONG TIMEOUT 400)
 sherd_add_script(cluster returning SECONDS 11 TIMEOUT 300)
+sherd_add_script(cluster revival PLAIN SECONDS 15)
 sherd_add_test(cluster schedule LONG BUSY LONG_ARGS --full ${harness})
 sherd_add_script(cluster wide LONG SECONDS 10 TIMEOUT 300)
 sherd_add_script(cluster wrong_shard PLAIN SECONDS 14)

@@ -33,6 +33,9 @@ static uint8_t *put_record(uint8_t *at, const char *key, unsigned count)
         r.record.entries[1].meta.expires_ms = 5;
         r.record.entries[1].version.clock = 1;
         r.record.entries[1].shown = true;
+        r.record.entries[1].meta.k = 2;
+        r.record.entries[1].meta.left_out = 0x30;
+        r.record.entries[0].meta.flags = SHERD_META_LENIENT;
         r.record.entries[1].shard = (struct sherd_bytes){NULL, 5000};
         r.shard_ids[1] = 12;
         r.record.refused = (struct sherd_ballot){9, 9, 9};

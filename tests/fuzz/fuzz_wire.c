@@ -93,7 +93,7 @@ static void check_message(const struct sherd_bytes *frames, size_t frame_count)
         rc = recode(&in, &again);
     }
     SHERD_ASSERT(rc == -EBADMSG || rc == -ENODATA);
-    if (rc == -ENODATA) fuzz_same((struct sherd_bytes){again.data, again.size}, frames[0]);
+    if (rc == -ENODATA && !in.has_skipped) fuzz_same((struct sherd_bytes){again.data, again.size}, frames[0]);
     free(again.data);
 }
 
@@ -146,8 +146,9 @@ static void on_page(struct sherd_bytes body)
         SHERD_ASSERT(key.size >= 1 && key.size <= SHERD_KEY_BYTES_MAX);
         SHERD_ASSERT(count <= SHERD_ENTRIES_MAX);
         SHERD_ASSERT(sherd_wire_put_item(&again, key, entries, count) == 0);
-        fuzz_same((struct sherd_bytes){again.data, again.size},
-                  (struct sherd_bytes){body.data, at});
+        if (again.size == at) /* else a field of a later release was skipped */
+            fuzz_same((struct sherd_bytes){again.data, again.size}, (struct sherd_bytes){body.data, at});
+        SHERD_ASSERT(again.size <= at);
     }
     SHERD_ASSERT(rc == -EBADMSG || (rc == -ENODATA && at == body.size));
     free(again.data);

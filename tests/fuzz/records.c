@@ -32,7 +32,13 @@ static struct sherd_meta meta_of(struct sherd_bytes_reader *b)
     m.checksum = sherd_bytes_take_u64(b);
     m.expires_ms = sherd_bytes_take_u64(b);
     m.size = sherd_bytes_take_u32(b) % (SHERD_VALUE_BYTES_MAX + 1);
-    m.flags = sherd_bytes_take_u8(b) & (7 | SHERD_META_PROVISIONAL);
+    
+    uint8_t bits = sherd_bytes_take_u8(b);
+
+    m.flags = bits & (15 | SHERD_META_PROVISIONAL);
+    if (bits & 16) m.flags |= SHERD_META_LENIENT;
+    if (bits & 32) m.k = (uint8_t)(m.checksum % SHERD_SLOTS_MAX);
+    if (bits & 128) m.left_out = (uint32_t)m.expires_ms;
     return m;
 }
 

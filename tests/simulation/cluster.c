@@ -15,8 +15,10 @@
 #include "tests/simulation/scenarios/audit.h"
 #include "tests/simulation/scenarios/expiry.h"
 #include "tests/simulation/scenarios/feed.h"
+#include "tests/simulation/scenarios/host.h"
 #include "tests/simulation/scenarios/moves.h"
 #include "tests/simulation/scenarios/namespaces.h"
+#include "tests/simulation/scenarios/returns.h"
 #include "tests/simulation/scenarios/rights.h"
 #include "tests/simulation/scenarios/settled.h"
 #include "tests/simulation/scenarios/straddle.h"
@@ -29,7 +31,6 @@ enum {
     SETTLE_US = 60 * SIM_SECOND,
     LOOK_US = 250 * SIM_MS,
     LAST_CALL_US = 2 * SIM_SECOND,
-    SCAN_US = 7 * SIM_SECOND, /* and the map that follows it */
     FEW_US = 20 * SIM_SECOND,
     LIMITED_CALL_US = 1200 * SIM_MS,
     SLOW_US = 600 * SIM_MS,
@@ -135,6 +136,11 @@ static void draw_sizes(struct sim_cluster *c)
         if (c->clients < 2) c->clients = 2;
         c->plan.storm_ms += SIM_STRADDLE_STORM_MS;
     }
+    if (c->config.host) {
+        if (c->clients < 2) c->clients = 2;
+        if (c->nodes < 3) c->nodes = 3; /* the keeper acts only with most of the nodes */
+        c->plan = (struct sim_plan){.storm_ms = 20 + sim_below(w, 100)};
+    }
     if (c->config.uploads) c->plan.storm_ms += SIM_UPLOADS_STORM_MS;
     if (c->config.full_cache) c->plan.storm_ms += SIM_CACHE_STORM_MS;
     c->default_partitions = c->partitions;
@@ -145,14 +151,12 @@ static void draw_sizes(struct sim_cluster *c)
     c->plan.storm_ms = c->plan.storm_ms * 5 / 2;
 }
 
-static const uint64_t AWAY_US = 600 * (uint64_t)SIM_SECOND;
-
 static void init(struct sim_cluster *c)
 {
     draw_sizes(c);
     c->deaf = (uint8_t)sim_below(&c->world, 2u * c->nodes);
     c->cache = sim_below(&c->world, 4) == 0 && !c->has_transactions; /* records are in a store */
-    c->cache |= c->config.full_cache;
+    c->cache = (c->cache && !c->config.host) || c->config.full_cache;
     for (uint8_t i = 0; i < c->nodes; i++)
         memset(&c->node[i], 0, offsetof(struct sim_node, cells));
     for (uint8_t i = 0; i < c->keys; i++) {
@@ -219,7 +223,7 @@ static void call(void *context, uint64_t argument)
     sim_after(&c->world, sim_below(&c->world, 2 * gap_us), call, c, 0);
 }
 
-static void run_for(struct sim_cluster *c, uint64_t time_us)
+void sim_run_for(struct sim_cluster *c, uint64_t time_us)
 {
     uint64_t until_us = c->world.now_us + time_us;
 
@@ -233,17 +237,17 @@ static void run_for(struct sim_cluster *c, uint64_t time_us)
 static void hear_out(struct sim_cluster *c)
 {
     if (!c->feed || c->world.failed) return;
-    run_for(c, SIM_FEED_DELAY_US);
+    sim_run_for(c, SIM_FEED_DELAY_US);
     sim_feed_judge(c);
 }
 
-static void settle(struct sim_cluster *c)
+void sim_settle(struct sim_cluster *c)
 {
     uint64_t until_us = c->world.now_us + SETTLE_US;
     const char *why = "";
 
     while (!sim_is_settled(c, &why) && !c->world.failed && c->world.now_us < until_us)
-        run_for(c, LOOK_US);
+        sim_run_for(c, LOOK_US);
     if (!sim_is_settled(c, &why)) sim_fail(&c->world, "after the calm: %s", why);
     c->shed = false;
     hear_out(c);
@@ -259,7 +263,7 @@ static void end_moves(struct sim_cluster *c)
 
     while (c->plan.moves && !c->world.failed && !sim_is_settled(c, &why)) {
         if (c->world.now_us >= until_us) sim_fail(&c->world, "the moves do not come to an end");
-        settle(c);
+        sim_settle(c);
     }
     sim_moves_end(c);
 }
@@ -276,12 +280,11 @@ static const struct sim_op *call_as_it_is(struct sim_cluster *c, enum history_ki
     if (!sim_client_knows_key(cl, key)) sim_client_take_map(cl, c->keeper.file);
     o = sim_load_ask(cl, kind, key, LAST_CALL_US);
     while (o && !o->over && !c->world.failed)
-        run_for(c, SIM_MS);
+        sim_run_for(c, SIM_MS);
     return o;
 }
 
-/* The same with the least rights that will do, if rights are checked. */
-static const struct sim_op *call_and_wait(struct sim_cluster *c, enum history_kind kind,
+const struct sim_op *sim_call(struct sim_cluster *c, enum history_kind kind,
                                           uint8_t key)
 {
     const struct sim_op *o = NULL;
@@ -295,7 +298,7 @@ static const struct sim_op *call_and_wait(struct sim_cluster *c, enum history_ki
 /* Whether a get says LOST, and not of a value that has expired for others. */
 static bool is_lost(struct sim_cluster *c, uint8_t key)
 {
-    const struct sim_op *o = call_and_wait(c, HISTORY_GET, key);
+    const struct sim_op *o = sim_call(c, HISTORY_GET, key);
 
     return o && o->op.outcome == SHERD_LOST && !sim_expiry_is_due(c, &o->op.found);
 }
@@ -327,13 +330,12 @@ static bool awaits_admitted(const struct sim_cluster *c, uint8_t key)
     return false;
 }
 
-/* `until_us`: it may be asked again so long. */
-static void ask(struct sim_cluster *c, enum history_kind kind, uint8_t key, uint64_t until_us)
+void sim_ask(struct sim_cluster *c, enum history_kind kind, uint8_t key, uint64_t until_us)
 {
     enum sherd_outcome outcome;
 
     do {
-        const struct sim_op *o = call_and_wait(c, kind, key);
+        const struct sim_op *o = sim_call(c, kind, key);
         outcome = o ? o->op.outcome : SHERD_OK;
         if (outcome == SHERD_OK ||
             ((kind == HISTORY_GET || kind == HISTORY_REMOVE) && outcome == SHERD_NOT_FOUND))
@@ -356,8 +358,8 @@ static void ask_few(struct sim_cluster *c)
     uint64_t until_us = c->world.now_us + 2 * (uint64_t)c->vacate_ms * SIM_MS + FEW_US;
 
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++) {
-        ask(c, HISTORY_GET, key, until_us);
-        if (!c->world.failed) ask(c, HISTORY_SET, key, until_us);
+        sim_ask(c, HISTORY_GET, key, until_us);
+        if (!c->world.failed) sim_ask(c, HISTORY_SET, key, until_us);
     }
 }
 
@@ -390,7 +392,7 @@ static void storm(struct sim_cluster *c, uint64_t time_ms)
 {
     c->calm = false;
     c->is_staged = true;
-    if (c->config.straddle) run_for(c, sim_straddle_storm(c));
+    if (c->config.straddle) sim_run_for(c, sim_straddle_storm(c));
     c->is_staged = false;
     if (c->config.namespaces) sim_namespaces_change(c);
     if (c->plan.moves) sim_moves_drain(c);
@@ -398,11 +400,11 @@ static void storm(struct sim_cluster *c, uint64_t time_ms)
     call(c, 0);
     sim_faults_start(c);
     if (c->config.rack) sim_audit_cut_rack(c);
-    run_for(c, time_ms * SIM_MS);
+    sim_run_for(c, time_ms * SIM_MS);
     sim_faults_end(c);
     if (c->away) ask_few(c);
     sim_faults_return(c);
-    settle(c);
+    sim_settle(c);
 }
 
 /* With all nodes there, and one disk that fails, keys can be written: though one of the others
@@ -413,10 +415,10 @@ static void fail_in_turn(struct sim_cluster *c)
 
     if (c->config.code.m < 2 || (c->config.code.k == 1 && c->config.code.m == 2)) return;
     failing = sim_audit_fail_in_turn(c);
-    run_for(c, 2 * SIM_RACK_MS * SIM_MS);
+    sim_run_for(c, 2 * SIM_RACK_MS * SIM_MS);
     ask_few(c);
     c->node[failing].full_until_us = 0;
-    settle(c);
+    sim_settle(c);
 }
 
 /* Its PREPAREs arrive, and no COMMIT does. */
@@ -436,7 +438,7 @@ static void replace(struct sim_cluster *c, uint16_t index, uint8_t slot)
     sim_faults_forget(c, (uint8_t)p->node[slot], index);
     while (!c->world.failed && (p->incarnation[slot] == before ||
                                 !sherd_slots_has(p->voters, slot) || p->open_count > 1)) {
-        run_for(c, LOOK_US);
+        sim_run_for(c, LOOK_US);
         p = &c->keeper.file->map->partitions[index];
         if (c->counts->ruins != ruins) sim_fail(&c->world, "beside a full node losses add up");
         if (c->world.now_us >= until_us) sim_fail(&c->world, "beside a full node recovery stops");
@@ -451,20 +453,20 @@ static void stay_full(struct sim_cluster *c)
     const struct sherd_partition *p = &c->keeper.file->map->partitions[index];
     uint8_t full = (uint8_t)p->node[sim_below(&c->world, sherd_partition_slots(p) - 1u) + 1];
 
-    if (c->config.code.m < 2 || c->partitions != c->default_partitions) return;
+    if (p->m < 2 || p->k == 1 || c->partitions != c->default_partitions) return;
     sim_faults_fill_for_good(c, full);
     ask_few(c);
-    run_for(c, SIM_SECOND);
+    sim_run_for(c, SIM_SECOND);
     if (sim_below(&c->world, 3) == 0) {
         sim_faults_forget(c, full, index);
-        run_for(c, SCAN_US);
+        sim_run_for(c, SIM_SCAN_US);
     }
     if (sim_below(&c->world, 2) == 0) interrupt_write(c, 0);
     replace(c, index, 0);
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++)
-        ask(c, HISTORY_REMOVE, key, c->world.now_us + FEW_US);
+        sim_ask(c, HISTORY_REMOVE, key, c->world.now_us + FEW_US);
     c->node[full].full_until_us = 0;
-    settle(c);
+    sim_settle(c);
 }
 
 /* Where each write quorum has a node whose disk is slow, an interrupted write is finished all the
@@ -481,11 +483,11 @@ static void stay_slow(struct sim_cluster *c)
             sim_network_cut(c, SIM_CLIENT, (uint8_t)p->node[slot], LOOK_US);
     }
     interrupt_write(c, 0);
-    run_for(c, SIM_SECOND);
-    settle(c);
+    sim_run_for(c, SIM_SECOND);
+    sim_settle(c);
     for (uint8_t i = 0; i < c->nodes; i++)
         c->node[i].slow_us = 0;
-    run_for(c, SLOW_US);
+    sim_run_for(c, SLOW_US);
 }
 
 static void expect_call(struct sim_cluster *c, enum history_kind kind, enum sherd_outcome outcome)
@@ -508,10 +510,10 @@ static void read_interrupted_write(struct sim_cluster *c, const struct sherd_par
         sim_network_cut(c, SIM_CLIENT, (uint8_t)p->node[slot],
                         slot == 0 ? 2 * SIM_SECOND : LOOK_US);
     interrupt_write(c, 0);
-    run_for(c, 2 * LOOK_US);
+    sim_run_for(c, 2 * LOOK_US);
     sim_rights_give_first(c, SIM_ROLE_READER);
     expect_call(c, HISTORY_GET, SHERD_OK);
-    run_for(c, 2 * SIM_SECOND);
+    sim_run_for(c, 2 * SIM_SECOND);
 }
 
 /* What is forbidden is DENIED at once, but one node that refuses does not stop the others. */
@@ -520,10 +522,10 @@ static void meet_limits(struct sim_cluster *c)
     const struct sherd_partition *p = &c->keeper.file->map->partitions[sim_partition_of(c, 0)];
 
     if (c->partitions != c->default_partitions || c->expiry || c->uploads) return;
-    ask(c, HISTORY_GET, 0, 0); /* brings the client the newest map */
-    ask(c, HISTORY_SET, 0, 0);
+    sim_ask(c, HISTORY_GET, 0, 0); /* brings the client the newest map */
+    sim_ask(c, HISTORY_SET, 0, 0);
     sim_client_ask_time(&c->client[0]); /* no node counts as late any more */
-    run_for(c, LOOK_US);
+    sim_run_for(c, LOOK_US);
     sim_rights_give_first(c, SIM_ROLE_READER);
     expect_call(c, HISTORY_SET, SHERD_DENIED);
     expect_call(c, HISTORY_DELETE, SHERD_DENIED);
@@ -531,88 +533,30 @@ static void meet_limits(struct sim_cluster *c)
     sim_rights_give_first(c, SIM_ROLE_REVOKED);
     expect_call(c, HISTORY_GET, SHERD_DENIED);
     sim_rights_give_first(c, SIM_ROLE_WRITER);
-    if (p->m >= 2) {
+    if (p->m >= 2 && p->k > 1) {
         c->node[p->node[0]].calm_role = SIM_ROLE_REVOKED;
         expect_call(c, HISTORY_INCREMENT, SHERD_OK);
         expect_call(c, HISTORY_SET, SHERD_OK);
         expect_call(c, HISTORY_GET, SHERD_OK);
         sim_rights_give_first(c, SIM_ROLE_WRITER);
     }
-    settle(c);
+    sim_settle(c);
     read_interrupted_write(c, p);
     sim_rights_give_first(c, SIM_ROLE_WRITER);
-    settle(c);
-}
-
-/* Cuts a node off until it is marked out of key 0's partition. False: the others cannot go on. */
-static bool mark_out(struct sim_cluster *c, uint8_t node)
-{
-    uint64_t until_us = c->world.now_us + 2 * (uint64_t)c->vacate_ms * SIM_MS + SCAN_US;
-    uint16_t index = sim_partition_of(c, 0);
-
-    sim_audit_cut_off(c, node, AWAY_US);
-    while (!c->world.failed && c->world.now_us < until_us) {
-        run_for(c, SIM_MS);
-        if (sherd_partition_slot_of(&c->keeper.file->map->partitions[index], node) < 0) return true;
-    }
-    return false;
-}
-
-/* Some nodes are marked out, and then others lose their state, until fewer than k voters are left.
- * The first return with their stores. Key 0 has k shards then, and must be read; key 1 was deleted
- * meanwhile, maybe long ago, and must not come back (coord/map/retained.h). If such a loss could
- * not be salvaged, as with 1+2, no node loses its state. */
-static void return_with_stores(struct sim_cluster *c)
-{
-    uint16_t index = sim_partition_of(c, 0);
-    const struct sherd_partition p = c->keeper.file->map->partitions[index];
-    uint8_t out = (uint8_t)(1 + sim_below(&c->world, p.m)), left = (uint8_t)(p.k + p.m - out);
-    struct sherd_quorum quorum = sherd_quorum_of(left, p.k);
-    uint8_t wiped = (uint8_t)(left - p.k + 1);
-
-    if (c->cache || c->partitions != c->default_partitions || c->nodes != p.k + p.m || c->expiry ||
-        c->undone)
-        return;
-    if (wiped >= quorum.q || wiped > p.m) wiped = 0;
-    if (c->has_transactions && c->vacate_ms > 10000) return; /* their judge needs tombstones */
-    ask(c, HISTORY_GET, 0, 0);                               /* brings the client the newest map */
-    ask(c, HISTORY_SET, 0, 0);
-    if (c->keys > 1) ask(c, HISTORY_SET, 1, 0);
-    settle(c);
-    if (c->world.failed) return;
-    for (uint8_t slot = 0; slot < out; slot++)
-        if (!mark_out(c, (uint8_t)p.node[slot])) wiped = 0;
-    if (c->keys > 1) call_and_wait(c, HISTORY_REMOVE, 1);
-    c->idle = c->config.seed % 64 < 32 && !c->has_transactions;
-    run_for(c, c->idle ? 130 * (uint64_t)SIM_SECOND : SIM_SECOND); /* tombstones go */
-    c->idle = false;
-    run_for(c, SCAN_US);
-    if (c->keeper.file->map->partitions[index].open_count > 1) wiped = 0;
-    for (uint8_t slot = out; slot < out + wiped; slot++)
-        sim_faults_forget(c, (uint8_t)p.node[slot], index);
-    c->accepts_no_loss = true;
-    run_for(c, sim_below(&c->world, SIM_SECOND));
-    memset(c->network.cut_until_us, 0, sizeof(c->network.cut_until_us));
-    settle(c);
-    c->accepts_no_loss = false;
-
-    const struct sim_op *o = c->world.failed ? NULL : call_and_wait(c, HISTORY_GET, 0);
-    if (o && o->op.outcome != SHERD_OK)
-        sim_fail(&c->world, "key 0 has k shards on returned nodes, and a get ends with %s",
-                 sherd_outcome_name(o->op.outcome));
+    sim_settle(c);
 }
 
 static void pause(struct sim_cluster *c, uint64_t time_us)
 {
     for (int i = 0; i < 8; i++)
         sim_load_call(c);
-    run_for(c, sim_below(&c->world, 2 * SIM_MS));
+    sim_run_for(c, sim_below(&c->world, 2 * SIM_MS));
     sim_faults_pause(c, time_us);
-    run_for(c, time_us);
+    sim_run_for(c, time_us);
     c->idle = false;
     for (int i = 0; i < 8; i++)
         sim_load_call(c);
-    run_for(c, 2 * SIM_SECOND);
+    sim_run_for(c, 2 * SIM_SECOND);
 }
 
 /* A schedule that is made short tells only of the keys that it needs. */
@@ -629,13 +573,13 @@ static void lose_many(struct sim_cluster *c)
     uint64_t misses = 0;
     const char *why;
 
-    for (uint8_t key = 0; key < c->keys; key++) /* where `undone`, settle() did not wait for all */
+    for (uint8_t key = 0; key < c->keys; key++) /* where `undone`, sim_settle() did not wait for all */
         may_go[key] = !sim_is_key_settled(c, key, false, &why);
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++)
         may_go[key] |= is_lost(c, key);
     misses = c->counts->misses;
     if (c->world.failed || !sim_faults_lose_many(c)) return;
-    settle(c);
+    sim_settle(c);
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++)
         if ((is_lost(c, key) && !may_go[key]) || c->counts->misses != misses)
             sim_fail(&c->world, "key %u: all held it, and as many as may were lost, and it is gone",
@@ -662,12 +606,28 @@ static void last_look(struct sim_cluster *c)
 {
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++) {
         if (!is_told_of(c, key)) continue;
-        ask(c, HISTORY_GET, key, 0);
-        ask(c, HISTORY_INCREMENT, key, 0);
-        ask(c, HISTORY_SET, key, 0);
-        ask(c, HISTORY_GET, key, 0);
+        sim_ask(c, HISTORY_GET, key, 0);
+        sim_ask(c, HISTORY_INCREMENT, key, 0);
+        sim_ask(c, HISTORY_SET, key, 0);
+        sim_ask(c, HISTORY_GET, key, 0);
     }
     judge(c);
+}
+
+static void play_scenes(struct sim_cluster *c)
+{
+    const struct sim_config *config = &c->config;
+
+    if (config->rack && sim_below(&c->world, 4) == 0) fail_in_turn(c);
+    if (!c->world.failed && config->rights && config->seed % 3 == 0) meet_limits(c);
+    if (!c->world.failed && config->seed % 16 == 0) stay_full(c);
+    if (!c->world.failed && config->seed % 64 == 8) stay_slow(c);
+    if (!c->world.failed && config->seed % 16 / 2 == 2) sim_returns_salvage(c);
+    if (!c->world.failed && config->seed % 16 == 9) sim_returns_revive(c);
+    if (!c->world.failed && config->seed % 8 == 5) {
+        sim_clocks_go_ahead_and_back(c);
+        sim_settle(c);
+    }
 }
 
 static void begin(struct sim_cluster *c, const struct sim_config *config)
@@ -711,15 +671,8 @@ void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
     }
     if (!c->world.failed) storm(c, c->plan.storm_ms);
     end_moves(c);
-    if (!c->world.failed && config->rack && sim_below(&c->world, 4) == 0) fail_in_turn(c);
-    if (!c->world.failed && config->rights && config->seed % 3 == 0) meet_limits(c);
-    if (!c->world.failed && config->seed % 16 == 0) stay_full(c);
-    if (!c->world.failed && config->seed % 64 == 8) stay_slow(c);
-    if (!c->world.failed && config->seed % 16 / 2 == 2) return_with_stores(c);
-    if (!c->world.failed && config->seed % 8 == 5) {
-        sim_clocks_go_ahead_and_back(c);
-        settle(c);
-    }
+    if (!c->world.failed && config->host) sim_host_lose(c);
+    if (!c->world.failed && !config->host) play_scenes(c);
     if (!c->world.failed) last_look(c);
     counts->seconds += (c->world.now_us - began_us) / SIM_SECOND;
     if (c->world.failed && c->world.trace) print_records(c);

@@ -15,6 +15,7 @@
 #include "coord/membership/membership.h"
 #include "coord/operation/operation.h"
 #include "coord/replica/collect.h"
+#include "coord/replica/read_lease.h"
 #include "coord/wire/wire.h"
 #include "server/common/digest.h"
 #include "server/service/sessions.h"
@@ -42,6 +43,7 @@ enum {
     SIM_DAEMON = 32,
     SIM_MESSAGE_BYTES_MAX = 16384,
     SIM_MARKERS_MAX = 32,
+    SIM_SCAN_US = 7 * SIM_SECOND, /* and the map that follows it */
     SIM_SKIPS_MAX = 4096, /* calls and faults that can be left out, each */
 };
 
@@ -130,7 +132,7 @@ static inline bool sim_has_bit(const uint64_t *bits, uint32_t number)
 
 struct sim_code {
     uint8_t k, m;
-    struct sherd_ecc *ecc;
+    struct sherd_ecc *ecc[SIM_SLOTS_MAX + 1]; /* by the number of data shards, up to k */
 };
 
 struct sim_config {
@@ -146,6 +148,7 @@ struct sim_config {
     bool uploads;                /* some values are large ones (uploads.h) */
     bool rights;                 /* clients have limited rights, which change (rights.h) */
     bool moves;                  /* slots move in every schedule, not just in some (moves.h) */
+    bool host;                   /* a whole host is lost while it writes (host.h) */
     bool trace;
     bool quiet;                    /* prints no history of a failure */
     const struct sim_skips *skips; /* NULL: none */
@@ -166,6 +169,7 @@ struct sim_key {
     uint16_t partition;
     uint64_t hash;
     const struct sim_code *code;
+    struct sherd_ballot decided; /* the newest version but a marker that any node has committed */
     bool was_collected; /* some node has dropped a tombstone of it */
     /* Of a decision record. */
     uint64_t known_version; /* a loss up to this map was known when its transaction began */
@@ -229,7 +233,7 @@ struct sim_client {
 struct sim_piece {
     struct sim_piece *next;
     uint8_t slot;
-    uint8_t size;
+    uint8_t size, k;
     struct sherd_ballot version;
     uint8_t bytes[SIM_VALUE_BYTES_MAX];
 };
@@ -342,6 +346,8 @@ struct sim_node {
     uint8_t roles[SIM_CLIENTS_MAX];            /* enum sim_role, as far as this node has heard */
     uint8_t calm_role;                         /* of the first client, in the calm */
     struct sim_contention contention;
+    struct sherd_read_lease read_lease;
+    uint64_t read_lease_until_ms;
     struct sherd_pause pause; /* of the garbage collection */
     /* the daemon */
     struct sim_client daemon;
@@ -407,6 +413,10 @@ struct sim_network {
     X(stops, "servers stopped")                                     \
     X(wipes, "losses of state")                                     \
     X(lost_many, "losses of m states at once")                      \
+    X(hosts, "hosts lost") \
+    X(went_on, "... keys that were written meanwhile") \
+    X(further, "... further losses after that") \
+    X(dense, "dense shards stored") \
     X(ruins, "partitions given up")                                 \
     X(away, "calms with a bare quorum")                             \
     X(damages, "losses of a partition's state")                     \
@@ -470,6 +480,7 @@ struct sim_network {
     X(audits, "audits")                                             \
     X(audits_failed, "... that failed")                             \
     X(lost_markers, "values lost beyond the code")                  \
+    X(revived, "... that came back") \
     X(misses, "values that a cache lost")                           \
     X(early_misses, "misses of values freed too early for a clock") \
     X(shed, "parity shards shed")                                   \
@@ -537,6 +548,7 @@ struct sim_cluster {
     bool salvage[SIM_PARTITIONS_MAX];          /* likewise */
     bool lossy;                                /* state was lost beyond what can lose no value */
     bool shed;  /* parity has gone: any loss of state may lose a value */
+    bool was_lenient; /* a write did without some of its members: fewer losses may lose it */
     bool cache; /* what is lost is a miss */
     uint32_t data_learner[SIM_PARTITIONS_MAX][SHERD_SLOTS_MAX]; /* incarnations; 0: none learns */
     bool has_lost_data_learner;
@@ -569,6 +581,16 @@ struct sim_cluster {
 void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
                      struct sim_counts *counts);
 void sim_cluster_fini(struct sim_cluster *c);
+
+void sim_run_for(struct sim_cluster *c, uint64_t time_us);
+/* Runs until nothing is left to do (scenarios/settled.h), and fails if that takes too long. */
+void sim_settle(struct sim_cluster *c);
+
+/* A call of the first client in the calm, with the least rights that will do. NULL: the history has
+ * no room for it, or the key no namespace. */
+const struct sim_op *sim_call(struct sim_cluster *c, enum history_kind kind, uint8_t key);
+/* Likewise, but it must succeed. It may be made again until `until_us`. */
+void sim_ask(struct sim_cluster *c, enum history_kind kind, uint8_t key, uint64_t until_us);
 
 static inline uint64_t sim_wall_ms(const struct sim_cluster *c, int64_t skew_ms)
 {

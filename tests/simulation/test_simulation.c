@@ -2,7 +2,7 @@
  *
  * Usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] [--rack]
  *                        [--straddle] [--expiry] [--cache] [--namespaces] [--uploads] [--rights]
- *                        [--moves]
+ *                        [--moves] [--host]
  *                        [--trace] [--shrink]
  * A failing schedule prints its seed and the command that replays it alone, and is then made short
  * and told as a story (--shrink does that for a schedule that is known to fail).
@@ -16,6 +16,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "tests/simulation/actors/value.h"
 #include "tests/simulation/scenarios/namespaces.h"
 #include "tests/simulation/shrink.h"
 
@@ -24,7 +25,7 @@ enum { RUNS_MAX = 1 << 30 };
 struct options {
     uint64_t seed, runs;
     unsigned k, m;
-    bool large, takeover, rack, straddle, expiry, cache, namespaces, uploads, rights, moves, trace,
+    bool large, takeover, rack, straddle, expiry, cache, namespaces, uploads, rights, moves, host, trace,
         shrink;
 };
 
@@ -32,7 +33,7 @@ static int usage(FILE *to)
 {
     fprintf(to, "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] "
                 "[--rack] [--straddle] [--expiry] [--cache] [--namespaces] [--uploads] [--rights] "
-                "[--moves] [--trace] [--shrink]\n");
+                "[--moves] [--host] [--trace] [--shrink]\n");
     return to == stdout ? 0 : 2;
 }
 
@@ -69,6 +70,7 @@ static bool parse_option(int c, struct options *o)
     case 'u': return o->uploads = true;
     case 'i': return o->rights = true;
     case 'm': return o->moves = true;
+    case 'h': return o->host = true;
     case 't': return o->trace = true;
     case 'k': return o->shrink = true;
     default: return false;
@@ -91,6 +93,7 @@ static bool parse(int argc, char **argv, struct options *o)
         {"uploads",    no_argument,       NULL, 'u'},
         {"rights",     no_argument,       NULL, 'i'},
         {"moves",      no_argument,       NULL, 'm'},
+        {"host",       no_argument,       NULL, 'h'},
         {"trace",      no_argument,       NULL, 't'},
         {"shrink",     no_argument,       NULL, 'k'},
         {NULL,         0,                 NULL, 0  }
@@ -123,6 +126,7 @@ static void print_modes(const struct options *o, const char *before)
     if (o->uploads) printf("%suploads", before);
     if (o->rights) printf("%srights", before);
     if (o->moves) printf("%smoves", before);
+    if (o->host) printf("%shost", before);
 }
 
 static void print_counts(const struct sim_counts *n, const struct options *o)
@@ -194,6 +198,7 @@ static bool run(const struct options *o, struct sim_code code, struct sim_code o
                                     .uploads = o->uploads,
                                     .rights = o->rights,
                                     .moves = o->moves,
+.host = o->host,
                                     .trace = o->trace,
                                     .checker = checker};
         sim_cluster_run(c, &config, counts);
@@ -219,11 +224,10 @@ int main(int argc, char **argv)
     if (!parse(argc, argv, &o)) return usage(stderr);
     code = (struct sim_code){.k = (uint8_t)o.k, .m = (uint8_t)o.m};
     other = sim_namespaces_other_code(code);
-    if (sherd_ecc_new(code.k, code.m, &code.ecc) < 0) return usage(stderr);
-    failed = sherd_ecc_new(other.k, other.m, &other.ecc) < 0 || run(&o, code, other, &counts);
+    failed = !sim_code_open(&code) || !sim_code_open(&other) || run(&o, code, other, &counts);
     print_counts(&counts, &o);
-    sherd_ecc_free(other.ecc);
-    sherd_ecc_free(code.ecc);
+    sim_code_close(&other);
+    sim_code_close(&code);
     /* What nobody could read is no proof. */
     return failed || fflush(stdout) != 0 || ferror(stdout);
 }

@@ -32,6 +32,14 @@ int set_up(void **state)
     return 0;
 }
 
+void use_code(struct fixture *f, unsigned k, unsigned m)
+{
+    sherd_close(f->client);
+    fake_cluster_free(f->cluster);
+    f->cluster = fake_cluster_new(k, m);
+    f->client = open_client(f->cluster, 3000);
+}
+
 int tear_down(void **state)
 {
     struct fixture *f = *state;

@@ -17,6 +17,9 @@ struct fixture {
 
 int set_up(void **state); /* *state is a struct fixture */
 int tear_down(void **state);
+
+/* Begins again, with a cluster of another code. */
+void use_code(struct fixture *f, unsigned k, unsigned m);
 #define ON_CLUSTER(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 /* Fails after 20 s. */

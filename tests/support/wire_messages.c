@@ -71,6 +71,9 @@ static struct sherd_meta random_meta(void)
 
     if (wire_below(2)) m.attributes_size = (uint16_t)wire_below(SHERD_ATTRIBUTES_BYTES_MAX + 1);
     if ((m.flags & SHERD_META_LARGE) && wire_below(2)) m.uploader = wire_random();
+    if (wire_below(4) == 0) m.flags |= wire_below(2) ? SHERD_META_LENIENT : SHERD_META_WHOLE;
+    if (wire_below(4) == 0) m.k = (uint8_t)wire_below(SHERD_SLOTS_MAX);
+    if (wire_below(4) == 0) m.left_out = (uint32_t)wire_random();
     return m;
 }
 
@@ -163,7 +166,7 @@ struct sherd_request wire_random_request(uint8_t kind, bool small)
     bool is_change = kind == SHERD_ACCEPT_LOSS || kind == SHERD_NAMESPACE ||
                      kind == SHERD_CONFIGURE || kind == SHERD_MIGRATE;
 
-    r.flags = (uint8_t)wire_below(256);
+    r.flags = (uint16_t)wire_below(2 * SHERD_RECODES);
     r.slot = (uint8_t)wire_below(SHERD_SLOTS_MAX);
     if (kind == SHERD_CONFIRM || kind == SHERD_FORGET)
         fill_batch(&r);

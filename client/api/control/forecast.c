@@ -85,17 +85,24 @@ static bool is_lost(const struct sherd_namespace *ns, const struct sherd_partiti
     if (p->lost || !suffices(p, p->voters & ~h->gone)) return true;
     /* A voter that is down has no shards of what is written meanwhile. */
     return fate_with(ns, p, h->serving) == SHERD_FATE_WORKS &&
-           sherd_slots_count(h->serving & ~h->gone) < p->k;
+           sherd_slots_count(h->serving & ~h->gone) <
+               sherd_quorum_k_for(sherd_slots_count(h->serving), p->m);
 }
 
 /* The keeper cannot tell a lost node from one that is cut off, so the absent voters must be too
- * few for a quorum of their own. */
-static bool can_mark_out(const struct sherd_partition *p, const struct holders *h)
+ * few for a quorum of their own, or lose their read leases. */
+static bool can_mark_out(const struct scene *s, const struct sherd_partition *p,
+                         const struct holders *h)
 {
-    for (const struct sherd_epoch *x = p->open; x < p->open + p->open_count; x++) {
-        struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
+    unsigned nodes = sherd_map_count_nodes(s->survey->map);
 
-        if (sherd_slots_count(x->voters & h->absent) >= MIN(quorum.q, quorum.r)) return false;
+    for (const struct sherd_epoch *x = p->open; x < p->open + p->open_count; x++) {
+        struct sherd_quorum quorum = sherd_epoch_quorum(p, x);
+        bool lapses = sherd_quorum_needs_lease(quorum, nodes) && 2 * s->remaining > nodes;
+
+        if (sherd_slots_count(x->voters & h->absent) >=
+            (lapses ? quorum.q : MIN(quorum.q, quorum.r)))
+            return false;
     }
     return suffices(p, h->left);
 }
@@ -115,11 +122,15 @@ static void judge_partition(const struct scene *s, const struct sherd_namespace 
     enum sherd_fate later = at_once;
     unsigned rebuilt = sherd_slots_count(h.chosen & h.gone);
 
-    if (at_once != SHERD_FATE_LOST && s->marks_out && can_mark_out(p, &h)) {
+    if (at_once != SHERD_FATE_LOST && s->marks_out && can_mark_out(s, p, &h)) {
         unsigned voters = sherd_slots_count(sherd_partition_holders(p) & ~h.absent) + h.spares;
 
         later = voters >= sherd_namespace_min_shards(ns) ? SHERD_FATE_WORKS : SHERD_FATE_READ_ONLY;
         rebuilt = MAX(rebuilt, MIN(sherd_slots_count(h.chosen), h.spares));
+    }
+    if (at_once == SHERD_FATE_READ_ONLY && later == SHERD_FATE_WORKS) {
+        at_once = SHERD_FATE_WORKS; /* the keeper acts before a write's default timeout */
+        out->pauses = true;
     }
     note_fate(at_once, &out->at_once, &out->failing_at_once);
     note_fate(later, &out->later, &out->failing_later);

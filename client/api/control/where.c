@@ -41,10 +41,11 @@ static void take_slots(const struct sherd_op *op, struct sherd_location *out)
     memcpy(out->slots, op->slots, sizeof(out->slots));
 }
 
-/* Counts the shards and the losses that they survive. A slot without a shard has no level. */
-static void assess(struct sherd_location *l)
+/* Counts the shards and the losses that they survive. A slot without a shard has no level.
+ * `value_k`: 0 for a write, whose code follows from the voters that answer. */
+static void assess(struct sherd_location *l, uint8_t value_k)
 {
-    int voters = 0, answered = 0;
+    uint8_t voters = 0, answered = 0, m = (uint8_t)(l->slot_count - l->k);
 
     for (struct sherd_slot_info *slot = l->slots; slot < l->slots + l->slot_count; slot++) {
         if (slot->state == SHERD_SLOT_HELD || slot->state == SHERD_SLOT_PREPARED)
@@ -56,9 +57,10 @@ static void assess(struct sherd_location *l)
         answered += has_answered(slot);
     }
 
-    /* The voters that stay must meet every write quorum. */
-    int spare_voters = answered + sherd_quorum_of((uint8_t)voters, l->k).q - voters - 1;
+    /* The voters that stay must be enough for a read. */
+    int spare_voters = answered - sherd_quorum_of(voters, l->k, m).r;
 
+    l->k = value_k != 0 ? value_k : sherd_quorum_k_for(answered, m);
     l->survives = MAX(0, MIN(l->shards - l->k, spare_voters));
 }
 
@@ -67,7 +69,7 @@ enum sherd_outcome sherd_where_of(const struct sherd_op *op, struct sherd_locati
     if (op->kind != SHERD_OP_EXPLAIN) return SHERD_BAD_ARGUMENT;
     if (op->outcome != SHERD_OK) return op->outcome;
     take_slots(op, out);
-    assess(out);
+    assess(out, op->value_k);
     if (op->large != 0) out->survives = -1;
     return SHERD_OK;
 }
@@ -82,7 +84,7 @@ enum sherd_outcome sherd_alloc_of(const struct sherd_op *op, struct sherd_locati
         if (has_answered(slot)) slot->state = SHERD_SLOT_HELD;
         if (slot->level == SHERD_LEVEL_BOTH) slot->level = SHERD_LEVEL_DISK; /* reads promote */
     }
-    assess(out);
+    assess(out, 0);
     /* A lost value can be overwritten, but the nodes of a lost partition do not answer for it. */
     return op->outcome == SHERD_LOST && out->shards == 0 ? SHERD_LOST : SHERD_OK;
 }

@@ -164,16 +164,6 @@ static const struct sherd_source *lowest_of(const struct sherd_merge *m)
     return lowest;
 }
 
-static void take_shard(const struct sherd_ordered_item *item, uint8_t slot,
-                       struct sherd_listed *out)
-{
-    const struct sherd_entry *newest = &item->entries[item->count - 1];
-
-    out->shards[slot] = newest->shard;
-    out->crc[slot] = newest->crc;
-    out->shard_version[slot] = newest->version;
-}
-
 /* A voter whose page passes the key by has answered that it holds nothing. */
 static void fold(const struct sherd_merge *m, unsigned part, struct sherd_listed *out)
 {
@@ -189,7 +179,9 @@ static void fold(const struct sherd_merge *m, unsigned part, struct sherd_listed
         sherd_answers_add_fence(&out->answers, v->votes[part].fence, has_key);
         sherd_answers_add(&out->answers, sherd_slots_first(slots), s->item.entries,
                           has_key ? s->item.count : 0);
-        if (has_key) take_shard(&s->item, sherd_slots_first(slots), out);
+        if (has_key)
+            sherd_listed_take_shard(out, sherd_slots_first(slots),
+                                    &s->item.entries[s->item.count - 1]);
     }
 }
 

@@ -51,7 +51,7 @@ static bool gather(const struct sherd_listed *listed, const struct sherd_seen *s
                                           .shard = listed->shards[slot],
                                           .crc = listed->crc[slot]};
 
-        if (!sherd_ballot_equal(listed->shard_version[slot], seen->version) ||
+        if (!sherd_listed_shard_is_of(listed, slot, seen) ||
             piece.shard.size != listed->shards[0].size || !sherd_piece_is_intact(&piece, k))
             return false;
         shards[slot] = piece.shard.data;
@@ -70,13 +70,14 @@ void sherd_page_values_add(struct sherd_page_values *v, const struct sherd_engin
     const struct sherd_partition *p =
         sherd_map_find(sherd_engine_map(e), listed->key, listed->key_hash);
     size_t size = (size_t)seen->meta.size + seen->meta.attributes_size;
+    uint8_t k = sherd_meta_k(&seen->meta, p->k);
     const void *shards[SHERD_SLOTS_MAX] = {NULL};
 
-    if (size > v->value_max || !gather(listed, seen, p->k, shards) || !reserve(v, size)) return;
+    if (size > v->value_max || !gather(listed, seen, k, shards) || !reserve(v, size)) return;
 
     struct sherd_joined joined = {.value = v->bytes + v->size};
-    int rc = sherd_shards_join(sherd_engine_code(e, p), shards, listed->shards[0].size, &seen->meta,
-                               &joined);
+    int rc = sherd_shards_join(sherd_engine_code(e, p, k), shards, listed->shards[0].size,
+                               &seen->meta, &joined);
 
     free(joined.packed);
     if (rc < 0) return;

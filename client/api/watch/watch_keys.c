@@ -227,7 +227,7 @@ int sherd_watch_keys_judge(struct sherd_watch_keys *keys, struct sherd_watched *
             .mark = {change.ballot, change.version},
             .size = change.meta.size,
             .expires_ms = change.meta.expires_ms,
-            .flags = change.meta.flags,
+            .flags = (uint8_t)change.meta.flags,
         };
         k->heard_us = sherd_clock_now_us();
         return sherd_watch_keys_take(keys, k, &state);

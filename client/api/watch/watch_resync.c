@@ -209,7 +209,7 @@ static int take_listed(struct sherd_watch_resync *r, struct sherd_listed *listed
     if (choice.verdict != SHERD_CHOICE_COMPLETE || !choice.seen)
         return sherd_watch_resync_stat(r, k);
     state.mark = (struct sherd_feed_mark){choice.seen->ballot, choice.seen->version};
-    state.flags = choice.seen->meta.flags;
+    state.flags = (uint8_t)choice.seen->meta.flags;
     if (!may_have_value(k) && sherd_meta_is_absent(&choice.seen->meta, wall_ms))
         state.flags |= SHERD_META_TOMBSTONE; /* it may have expired before the watch began */
     state.size = choice.seen->meta.size;

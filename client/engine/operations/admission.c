@@ -1,7 +1,7 @@
 #include "client/engine/operations/admission.h"
 
 #include "coord/base/prefetch.h"
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 #include "coord/operation/transaction.h"
 
 enum {

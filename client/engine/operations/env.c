@@ -130,8 +130,9 @@ static uint32_t look_at_each(const struct sherd_env_builder *b, const struct she
         uint8_t slot = sherd_slots_first(rest);
         const struct sherd_peer *peer = sherd_peers_of(b->peers, p->node[slot]);
         if (peer && peer->state == SHERD_PEER_READY && peer->late) env->late |= sherd_slot(slot);
-        if (!sherd_peer_is_reachable(peer, stragglers_too) || !is_same_life(map, p, slot, peer))
-            continue;
+        if (!sherd_peer_is_reachable(peer, true) || !is_same_life(map, p, slot, peer)) continue;
+        if (peer->straggling) env->straggling |= sherd_slot(slot);
+        if (peer->straggling && !stragglers_too) continue;
         env->reachable |= sherd_slot(slot);
         if (peer->slow) env->slow |= sherd_slot(slot);
         if (peer->overdue || peer->is_busy) avoided |= sherd_slot(slot);

@@ -17,7 +17,7 @@ void sherd_op_clear_results(struct sherd_op *op)
     op->number = 0;
     op->source = SHERD_READ_REMOTE_HIT;
     op->absence = (struct sherd_absence){0};
-    op->shards_held = op->shards_total = op->k = op->slot_count = 0;
+    op->shards_held = op->shards_total = op->k = op->value_k = op->slot_count = 0;
     op->partition = 0;
     op->degraded = op->fetched = op->compressed = false;
 }
@@ -183,7 +183,8 @@ static enum sherd_slot_state state_of(const struct sherd_operation *op, uint8_t 
     if (!sherd_slots_has(a->heard, slot)) return SHERD_SLOT_SILENT;
     for (uint16_t i = 0; i < a->count; i++) {
         const struct sherd_seen *seen = &a->seen[i];
-        if (!sherd_ballot_equal(seen->version, op->version) || !sherd_slots_has(seen->holds, slot))
+        if (!sherd_ballot_equal(seen->version, op->version) || seen->meta.k != op->found.k ||
+            !sherd_slots_has(seen->holds, slot))
             continue;
         if (has_bytes && !sherd_slots_has(seen->shards, slot)) {
             if (state == SHERD_SLOT_MISSING)
@@ -212,7 +213,8 @@ static void fill_slots(const struct sherd_run *run, struct sherd_op *op)
     const struct sherd_partition *p = run->op.partition;
 
     op->compressed = (run->op.found.flags & SHERD_META_PACKED) != 0;
-    op->k = run->op.partition->k;
+    op->k = p->k;
+    op->value_k = sherd_meta_k(&run->op.found, p->k);
     op->slot_count = sherd_partition_slots(run->op.partition);
     op->partition = sherd_map_partition_of(run->op.map, run->op.key, run->op.key_hash);
     op->shards_total = op->slot_count;

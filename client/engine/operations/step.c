@@ -43,7 +43,7 @@ static bool send_to(struct sherd_stepper *s, struct sherd_run *run, struct sherd
     if (sherd_operation_has_shard(op, r->kind)) {
         framed =
             sherd_shards_fill(op->shards_are_old ? &run->old : &run->fresh, r->slot, r, &frame);
-        if (sherd_hook_damages(r->slot)) r->crc++;
+        if (sherd_hook_damages(op->partition->node[r->slot])) r->crc++;
     }
     rc = sherd_peer_add(s->peers, peer, r, framed ? &frame : NULL);
     if (rc < 0) {
@@ -102,9 +102,10 @@ static enum sherd_outcome no_memory(const struct sherd_run *run)
     return run->op.alive ? SHERD_UNCERTAIN : SHERD_NO_MEMORY;
 }
 
-static struct sherd_ecc *ecc_of(const struct sherd_stepper *s, const struct sherd_run *run)
+static struct sherd_ecc *ecc_of(const struct sherd_stepper *s, const struct sherd_run *run,
+                                uint8_t k)
 {
-    return sherd_codes_of(&s->current->codes, run->op.partition);
+    return sherd_codes_of(&s->current->codes, run->op.partition, k);
 }
 
 /* The value of op.version into run->decoded. 0, or an error as of sherd_pieces_join. */
@@ -117,7 +118,8 @@ static int decode(struct sherd_stepper *s, struct sherd_run *run)
     free(run->decoded.value);
     run->decoded.value = malloc(size ? size : 1);
     if (!run->decoded.value) return -ENOMEM;
-    rc = sherd_pieces_join(&run->pieces, ecc_of(s, run), op->version, &op->found, &run->decoded);
+    rc = sherd_pieces_join(&run->pieces, ecc_of(s, run, sherd_meta_k(&op->found, op->k)),
+                           op->version, &op->found, &run->decoded);
     if (run->decoded.left_out != 0)
         sherd_stepper_report_shard(s, run, sherd_slots_first(run->decoded.left_out), SHERD_SUSPECT);
     /* A shard that found no memory may be the one that would do. */
@@ -143,11 +145,11 @@ static void on_encode_old(struct sherd_stepper *s, struct sherd_run *run)
     int rc = decode(s, run);
 
     value.data = run->decoded.value;
-    if (run->op.found.flags & SHERD_META_PACKED) /* the same shards again */
+    if (run->op.found.flags & SHERD_META_PACKED) /* the same bytes again */
         value = (struct sherd_bytes){run->decoded.packed, run->decoded.packed_size};
     /* Servers do this, beside a full store: each form of the value goes as soon as it can. */
     if (rc == 0 && sherd_goal_is_upkeep(run->op.goal)) sherd_pieces_reset(&run->pieces);
-    if (rc == 0) rc = sherd_shards_encode(&run->old, ecc_of(s, run), value);
+    if (rc == 0) rc = sherd_shards_encode(&run->old, ecc_of(s, run, run->op.cut_k), value);
     if (run->old.frames) sherd_run_drop_decoded(run); /* they are copies */
     if (rc == 0)
         follow(s, run, SHERD_EVENT_ENCODED, SHERD_OK);
@@ -162,7 +164,9 @@ static bool on_encode_new(struct sherd_stepper *s, struct sherd_run *run)
 {
     bool has_bytes = run->value.data || run->value.size == 0;
 
-    if (has_bytes && sherd_shards_encode(&run->fresh, ecc_of(s, run), run->value) == 0) return true;
+    if (has_bytes &&
+        sherd_shards_encode(&run->fresh, ecc_of(s, run, run->op.cut_k), run->value) == 0)
+        return true;
     follow(s, run, SHERD_EVENT_REFUSED, SHERD_NO_MEMORY); /* nothing of it was sent */
     return false;
 }
@@ -325,7 +329,7 @@ static void mark_stragglers(struct sherd_stepper *s, const struct sherd_run *run
     const struct sherd_writer *w = &op->writer;
 
     if ((op->phase != SHERD_PHASE_WRITING && op->phase != SHERD_PHASE_PROPOSING) ||
-        w->state != SHERD_WRITER_SETTLING || s->peers->now_us < w->due_us)
+        !sherd_writer_awaits_stragglers(w) || s->peers->now_us < w->due_us)
         return;
     for (uint32_t rest = w->holders & ~w->acked & ~w->refusing; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);

@@ -59,6 +59,7 @@ struct sherd_whatif_ns {
     uint16_t partitions;
     uint16_t failing_at_once, failing_later; /* partitions with that fate; 0 if all work */
     uint32_t rebuilt_slots; /* on other nodes, or on the chosen ones when they are back */
+    bool pauses;            /* some writes wait for a few seconds, until the keeper has acted */
 };
 
 struct sherd_whatif_result {

@@ -69,7 +69,7 @@ struct sherd_options {
     const char *seeds;     /* comma-separated endpoints, "tcp://127.0.0.1:7400,..." */
     const char *ns;        /* the namespace that all keys are in; NULL: "default" */
     uint32_t timeout_ms;   /* default deadline of operations; 0: 5000 */
-    uint32_t straggler_ms; /* after q ACKs, wait this long for the rest; 0: as `conf` says, or 20.
+    uint32_t straggler_ms; /* a write waits this long for slow nodes; 0: as `conf` says, or 200.
                               Where operations take longer, as long as they do, up to a second */
     /* The credential file, for a cluster with keys (docs/security.md). NULL: the one that the
      * environment variable SHERD_CREDENTIAL names, or else `conf`. Its seeds serve if neither
@@ -189,7 +189,8 @@ struct sherd_op {
     struct sherd_bytes key, value;
     struct sherd_version expect;
     bool use_expect;
-    bool ack_quorum;    /* answer at q ACKs instead of waiting for every reachable node */
+    bool ack_quorum;    /* SET: do not wait for the slowest nodes. Until they have the value, it
+ survives fewer losses (docs/guarantees.md) */
     bool tell_deletion; /* GET, LOOK: after NOT_FOUND or LOST, result.version is that of the
                            deletion, or of the marker of the loss */
     /* SET: of several such that wait for one key in this client, one behind the other, only the
@@ -229,8 +230,9 @@ struct sherd_op {
     uint8_t shards_total;
     bool degraded;   /* GET, LOOK that found a value: a node of its key was out, late or learning */
     bool fetched;    /* GET, LOOK: the key was not cached, and the origin was asked */
-    bool compressed; /* EXPLAIN: as the next four */
+    bool compressed; /* EXPLAIN: as the next five */
     uint8_t k, slot_count;
+    uint8_t value_k; /* shards that decode the value: fewer than k if nodes were away for its write */
     uint16_t partition;
     struct sherd_slot_info slots[32];
     struct sherd_absence absence; /* GET, LOOK with `tell_deletion` that found no version */
@@ -632,7 +634,7 @@ struct sherd_ns {
     uint16_t partitions, lost; /* only told, by sherd_ns_list(); how many of them are lost */
     enum sherd_ns_tier tier;   /* stays as it is */
     /* A write is acknowledged only when so many nodes hold it, from k to k + m; else it ends with
-     * NO_QUORUM. 0: k + 1 for a store with m of 2 or more, and k otherwise. */
+     * NO_QUORUM. 0: k, and at least 2 for a store with parity. */
     uint8_t min_shards;
     uint8_t shards_needed; /* only told: min_shards, or what 0 stands for */
     /* Limits the size of all values together, after compression and without parity. At the quota a

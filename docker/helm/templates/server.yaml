@@ -22,7 +22,7 @@ kind: PodDisruptionBudget
 metadata: {{- include "sherd.metadata" (list . "server" "") | nindent 2 }}
 spec:
   {{- if kindIs "invalid" .Values.maxUnavailable }}
-  # A write needs K + ceil(M/2) of the K+M nodes of its partition.
+  # The others then take writes, and can still lose a node.
   maxUnavailable: {{ div (include "sherd.parity" .) 2 }}
   {{- else }}
   maxUnavailable: {{ .Values.maxUnavailable }}

@@ -74,9 +74,10 @@ static enum sherd_challenge_result decode(const struct sherd_challenge *c,
 {
     const void *chosen[SHERD_SLOTS_MAX] = {0};
     size_t size = shards[c->slot].size;
+    uint8_t k = sherd_meta_k(&c->newest.meta, c->k);
 
     chosen[c->slot] = shards[c->slot].data;
-    for (unsigned count = 1; count < c->k; count++, peers &= peers - 1) {
+    for (unsigned count = 1; count < k; count++, peers &= peers - 1) {
         if (peers == 0) return SHERD_CHALLENGE_FAILED;
 
         uint8_t slot = sherd_slots_first(peers);
@@ -86,7 +87,7 @@ static enum sherd_challenge_result decode(const struct sherd_challenge *c,
     }
 
     struct sherd_joined joined = {.value = malloc(sherd_meta_coded_size(&c->newest.meta))};
-    int rc = joined.value ? sherd_shards_join(c->codes.list[c->k][c->m], chosen, size,
+    int rc = joined.value ? sherd_shards_join(c->codes.list[k][c->k + c->m - k], chosen, size,
                                               &c->newest.meta, &joined)
                           : -ENOMEM;
 
@@ -107,11 +108,12 @@ static enum sherd_challenge_result judge(const struct sherd_challenge *c)
     for (size_t i = 0; i < c->pieces.count; i++) {
         const struct sherd_piece *piece = &c->pieces.list[i];
 
-        if (!sherd_ballot_equal(piece->version, c->newest.version)) continue;
+        if (!sherd_piece_is_of(piece, c->newest.version, &c->newest.meta)) continue;
         shards[piece->slot] = (struct sherd_bytes){c->pieces.copies + piece->offset, piece->size};
         if (piece->slot != c->slot) peers |= sherd_slot(piece->slot);
     }
-    if (sherd_slots_count(peers) + 1 < c->k) return SHERD_CHALLENGE_VOID;
+    if (sherd_slots_count(peers) + 1 < sherd_meta_k(&c->newest.meta, c->k))
+        return SHERD_CHALLENGE_VOID;
     if (!shards[c->slot].data) return SHERD_CHALLENGE_FAILED;
 
     enum sherd_challenge_result result = decode(c, shards, peers);

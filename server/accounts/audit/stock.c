@@ -50,7 +50,8 @@ static void count_key(struct sherd_stock *v, const struct sherd_listed *listed)
 
         if (sherd_slots_count(seen->holds) < 2 || sherd_meta_is_bare(&seen->meta)) continue;
 
-        size_t bytes = sherd_ecc_shard_size(v->k, sherd_meta_coded_size(&seen->meta));
+        size_t bytes = sherd_ecc_shard_size(sherd_meta_k(&seen->meta, v->k),
+                                            sherd_meta_coded_size(&seen->meta));
 
         for (uint32_t rest = seen->shards & v->slots; rest != 0; rest &= rest - 1)
             sherd_key_sample_add(&v->samples[sherd_slots_first(rest)], listed->key, bytes);

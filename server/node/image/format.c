@@ -9,7 +9,7 @@
 
 enum {
     MAGIC = 0x6d696873, /* "shim" */
-    FORMAT = 1,
+    FORMAT = 2,         /* the entries of format 1 lack the flag STRICT, and need no conversion */
     HEADER_BYTES = 32,
     PREFIX_BYTES = 4, /* of a record: its size and its partition */
     FOLLOWS = 1,      /* in the place of a shard's address: its bytes come after the record */
@@ -41,7 +41,10 @@ void sherd_image_read_header(struct sherd_stream *s, struct sherd_image_header *
     *out = (struct sherd_image_header){0};
     if (!sherd_stream_read(s, bytes, sizeof(bytes))) return;
     if (sherd_bytes_take_u32(&in) != MAGIC) sherd_stream_fail(s, -EBADMSG);
-    if (sherd_bytes_take_u32(&in) != FORMAT) sherd_stream_fail(s, -EPROTONOSUPPORT);
+
+    uint32_t format = sherd_bytes_take_u32(&in);
+
+    if (format == 0 || format > FORMAT) sherd_stream_fail(s, -EPROTONOSUPPORT);
     out->id = sherd_bytes_take_u64(&in);
     out->bytes = sherd_bytes_take_u64(&in);
 

@@ -8,7 +8,7 @@
 #include "client/engine/holders.h"
 #include "coord/base/assert.h"
 #include "coord/map/namespace.h"
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 
 enum {
     NOTES_MAX = 4096,

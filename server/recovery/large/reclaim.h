@@ -10,7 +10,7 @@
 #ifndef SHERD_SERVER_RECOVERY_LARGE_RECLAIM_H
 #define SHERD_SERVER_RECOVERY_LARGE_RECLAIM_H
 
-#include "coord/operation/upload_news.h"
+#include "coord/operation/large/upload_news.h"
 #include "server/recovery/turn.h"
 
 struct sherd_reclaim;

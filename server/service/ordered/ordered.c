@@ -84,6 +84,7 @@ static void put_holdings(struct walk *w, const struct sherd_namespace *ns)
 
         if (sherd_partitions_check(l->partitions, p, state->epoch, state->slot) !=
                 SHERD_REASON_NONE ||
+            sherd_partitions_lacks_lease(l->partitions, p) ||
             sherd_metadata_awaits_durable_seal(l->metadata, p))
             continue;
         if (sherd_ordered_page_put_holding(&l->page, &previous, &holding) < 0) continue;

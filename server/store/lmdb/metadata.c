@@ -186,7 +186,7 @@ int sherd_lmdb_metadata_put_format(struct sherd_lmdb_metadata *meta)
 
 int sherd_lmdb_metadata_put_totals(struct sherd_lmdb_metadata *meta)
 {
-    int rc = 0;
+    int rc = sherd_lmdb_metadata_put_format(meta); /* the store may have had the one before */
 
     for (unsigned p = 0; rc == 0 && p < meta->now.part_count; p++)
         if (meta->touched[p]) rc = put_part(meta, p);

@@ -141,7 +141,6 @@ static int commit_totals(struct rewrite *r)
     metadata->now.has_older_format = false;
     for (int i = 0; rc == 0 && i < 2; i++) {
         if (!r->to.txn) rc = sherd_lmdb_env_begin(&r->to, 0);
-        if (rc == 0) rc = sherd_lmdb_metadata_put_format(metadata);
         if (rc == 0) rc = sherd_lmdb_metadata_put_totals(metadata);
         if (rc == 0) rc = sherd_lmdb_env_commit(&r->to);
     }

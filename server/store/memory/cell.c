@@ -24,16 +24,17 @@ struct layout {
     size_t expiry, extension, version, value_size, writer, shard, end;
 };
 
-/* The options are given, because a cell that is being made has no tail yet. */
-static inline struct layout layout_with(const struct sherd_store_cell *c, unsigned options)
+/* The options and the meta are given for a cell that is being made, because it has no tail yet. */
+static inline struct layout layout_with(const struct sherd_store_cell *c, unsigned options, const struct sherd_meta *meta)
 {
-    uint8_t meta_flags = (uint8_t)(options & SHERD_CELL_META_FLAGS);
     size_t key_size = (options >> SHERD_CELL_KEY_SHIFT) << 8 | c->key_size_lower;
     struct layout at;
 
     at.expiry = (options ? SHERD_CELL_OPTIONS_BYTES : 0U) + key_size;
     at.extension = at.expiry + (c->has_expiry ? SHERD_CELL_EXPIRY_BYTES : 0U);
-    at.version = at.extension + (c->is_extended ? sherd_meta_extension_size_for(meta_flags) : 0U);
+    at.version = at.extension;
+    if (c->is_extended)
+        at.version += meta ? sherd_meta_extension_size(meta) : sherd_meta_extension_size_at(c->tail + at.extension, options);
     at.value_size = at.version + ((options & SHERD_CELL_VERSIONED) ? SHERD_CELL_BALLOT_BYTES : 0U);
     at.writer = at.value_size + ((options & SHERD_CELL_SIZED) ? SHERD_CELL_SIZE_BYTES : 0U);
     at.shard = at.writer + (c->writer == SHERD_NO_WRITER ? sizeof(struct sherd_writer) : 0U);
@@ -44,7 +45,7 @@ static inline struct layout layout_with(const struct sherd_store_cell *c, unsign
 
 static inline struct layout layout_of(const struct sherd_store_cell *c)
 {
-    return layout_with(c, sherd_store_cell_options(c));
+    return layout_with(c, sherd_store_cell_options(c), nullptr);
 }
 
 /* True if it has no optional part, which is worth a path of its own. */
@@ -122,7 +123,7 @@ zmq_msg_t *sherd_store_cell_frame(struct sherd_store_cell *c)
 /* A cell with this head, these options and the key. The rest of its tail is the caller's. */
 static inline struct sherd_store_cell *new_cell(struct sherd_slabs *slabs, uint16_t partition,
                                                 struct sherd_store_cell *head, unsigned options,
-                                                struct sherd_bytes key)
+const struct sherd_meta *meta, struct sherd_bytes key)
 {
     uint16_t all = (uint16_t)(options | (key.size >> 8) << SHERD_CELL_KEY_SHIFT);
 
@@ -130,7 +131,7 @@ static inline struct sherd_store_cell *new_cell(struct sherd_slabs *slabs, uint1
     head->key_size_lower = (uint8_t)key.size;
     head->has_options = all != 0;
 
-    struct layout at = layout_with(head, all);
+    struct layout at = layout_with(head, all, meta);
     struct sherd_store_cell *c = sherd_slabs_alloc(slabs, sizeof(*c) + at.end, partition);
 
     if (!c) return NULL;
@@ -164,7 +165,7 @@ static uint32_t implied_size(const struct sherd_store_cell *c)
 static void write_parts(struct sherd_store_cell *c, const struct sherd_entry *e)
 {
     unsigned options = sherd_store_cell_options(c);
-    struct layout at = layout_with(c, options);
+    struct layout at = layout_with(c, options, &e->meta);
 
     if (c->has_expiry) memcpy(c->tail + at.expiry, &e->meta.expires_ms, SHERD_CELL_EXPIRY_BYTES);
     sherd_meta_put_extension(c->tail + at.extension, &e->meta);
@@ -186,7 +187,7 @@ struct sherd_store_cell *sherd_store_cell_of_entry(struct sherd_store_heap *heap
 {
     bool is_inline = e->has_shard && !framed && e->shard.size <= SHERD_SHARD_SMALL_MAX;
     unsigned writer = sherd_writers_acquire(&heap->writers, sherd_writer_of(e->ballot));
-    unsigned options = e->meta.flags;
+    unsigned options = e->meta.flags & SHERD_CELL_META_FLAGS;
     struct sherd_store_cell head = {
         .checksum = e->meta.checksum,
         .clock_lower = e->ballot.clock & CLOCK_LOWER_MASK,
@@ -204,7 +205,7 @@ struct sherd_store_cell *sherd_store_cell_of_entry(struct sherd_store_heap *heap
     if (!sherd_ballot_equal(e->ballot, e->version)) options |= SHERD_CELL_VERSIONED;
     if (!imply_size(&head, &e->meta)) options |= SHERD_CELL_SIZED;
 
-    struct sherd_store_cell *c = new_cell(&heap->slabs, partition, &head, options, key);
+    struct sherd_store_cell *c = new_cell(&heap->slabs, partition, &head, options, &e->meta, key);
 
     if (!c)
         sherd_writers_release(&heap->writers, writer);
@@ -238,7 +239,7 @@ struct sherd_store_cell *sherd_store_cell_of_bounds(struct sherd_store_heap *hea
 {
     const unsigned options = SHERD_CELL_BOUNDS | SHERD_CELL_NO_SHARD | SHERD_CELL_VERSIONED;
     struct sherd_store_cell head = {.writer = SHERD_NO_WRITER};
-    struct sherd_store_cell *c = new_cell(&heap->slabs, partition, &head, options, key);
+    struct sherd_store_cell *c = new_cell(&heap->slabs, partition, &head, options, nullptr, key);
 
     if (c) sherd_store_cell_set_bounds(c, SHERD_BALLOT_ZERO, SHERD_BALLOT_ZERO);
     return c;
@@ -272,7 +273,7 @@ void sherd_store_cell_free(struct sherd_store_heap *heap, struct sherd_store_cel
 static void read_parts(struct sherd_store_cell *c, struct sherd_entry *out)
 {
     unsigned options = sherd_store_cell_options(c);
-    struct layout at = layout_with(c, options);
+    struct layout at = layout_with(c, options, nullptr);
     struct sherd_bytes_reader extension =
         sherd_bytes_read((struct sherd_bytes){c->tail + at.extension, at.version - at.extension});
 

@@ -21,7 +21,7 @@ struct sherd_store_heap {
 };
 
 /* The options are 16 bits that most cells lack, because all are zero. The lowest eight are the
- * value's flags, and the highest three are the upper bits of the key's size. */
+ * value's lowest flags, and the highest three are the upper bits of the key's size. */
 enum sherd_store_cell_options {
     SHERD_CELL_META_FLAGS = 0xff,
     SHERD_CELL_NO_SHARD = 1 << 8,

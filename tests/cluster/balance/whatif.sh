@@ -125,5 +125,5 @@ if [ $# -ne 0 ]; then
 fi
 
 try stop 1,2
-printf 'default read_only read_only\nmirror unreadable unreadable\nmemory lost lost\n' |
+printf 'default works works\nmirror unreadable works\nmemory lost lost\n' |
     cmp -s - "$work/fates" || fail "other fates than the codes give: $(cat "$work/fates")"

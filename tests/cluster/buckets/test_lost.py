@@ -70,8 +70,8 @@ class Named(S3Test):
         return False
 
     def test_c_loss(self):
-        """Two of five keys have their shards on the three nodes that fail."""
-        keys = {f"report {i}.pdf" for i in range(50)}
+        """One of five keys has its shards on the four nodes that fail."""
+        keys = {f"report {i}.pdf" for i in range(80)}
         sherd("status", "--wait", "60")
         local_cluster("stop", "4")
         for key in keys:
@@ -80,6 +80,8 @@ class Named(S3Test):
         local_cluster("kill", "1")
         local_cluster("wipe", "2")
         local_cluster("wipe", "3")
+        subprocess.run([f"{os.environ['SHERD_BUILD']}/tests/rot",
+                        f"{os.environ['CLUSTER']}/node-0.state/store-0"], check=True)
         local_cluster("start")
         wait_until(lambda: (s := status()).get("lost_values") and s["cluster"]["degraded"] == 0)
 

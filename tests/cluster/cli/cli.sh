@@ -353,7 +353,8 @@ expect 6 sherd cluster kill 1 --dir "$cluster"; says "is not running"
 expect 0 sherd set during one-down;           prints "5 of 6 shards"
 expect 0 sherd cluster kill 4 --dir "$cluster"
 expect 0 sherd verify --sums "$work/sums" --prefix "p:$work/tree/"; prints "equal: 9 files"
-expect 5 sherd set k two-down --timeout 2000; says "nothing changed" # 4+2 needs five to write
+expect 0 sherd set dense two-down;            prints "4 of 6 shards"
+expect 0 sherd where dense;                   prints "4 of 6 shards held, 2 needed"
 expect 5 sherd status;                        prints "node 1"
 expect 5 sherd status --json;                 prints '"degraded":256'; prints '"error":'; one_object
 expect 0 sherd explain during --json;         prints '"survives":0'

@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../harness/lib.sh"
 
 cluster_up --one-keeper --nodes 6 --code 4+2 --store lmdb
+expect 0 sherd ns set default --min-shards 5 --timeout 30000 # so writes stop before reads do
 expect 0 sherd status --wait 60
 
 echo '== a namespace in memory has a line of its own'

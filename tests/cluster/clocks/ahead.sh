@@ -31,12 +31,16 @@ for ahead in 1 2; do
 done
 ! grep -q 'node [0345]: its clock' "$out" || fail "the others are blamed: $(cat "$out")"
 
+echo '== they take writes, by the time of the others'
+until_it_prints '6 of 6 shards held' sherd set brief value
+expect 0 sherd del brief
+
 echo '== their shards are needed, and nobody could make them again'
 node kill 4
 node kill 5
 set_clock "$work/clock" 0
 expect 0 sherd get fruit --timeout 30000; prints cherry
-file_says "$cluster/node-1.log" "no longer ahead"
+file_says "$cluster/node-1.log" "agrees with the others' again"
 
 echo '== one that has heard nobody goes by its own clock, also when that is set'
 for other in 0 2 3; do node kill "$other"; done

@@ -13,6 +13,10 @@ reads() { # VALUE
     prints "$1"
 }
 
+await_end_of_copy() {
+    while "$sherd" cluster list --dir "$cluster" | awk '$2 == 1' | grep -q ' pid '; do sleep 0.1; done
+}
+
 does_not_answer() {
     status_says 'node 1 waits until'
     expect 5 sherd get fruit --timeout 1500
@@ -75,4 +79,36 @@ kill -CONT "$keeper"
 reads cherry
 
 echo '== the old copy ends after it has been a witness for node 2'
-while "$sherd" cluster list --dir "$cluster" | awk '$2 == 1' | grep -q ' pid '; do sleep 0.1; done
+await_end_of_copy
+
+echo '== after a power cut, two of three copies are enough'
+stop_servers --purge
+rm -rf "$cluster"
+cluster_up --nodes 3 --code 1+2 --store lmdb
+expect 0 sherd set fruit plum
+for number in 0 1 2; do node kill $number; done
+node start 0
+node start 1
+expect 0 sherd get fruit --timeout 10000
+expect 0 sherd set fruit pear --timeout 10000
+
+echo '== a copy is noticed though its file spells the endpoint differently'
+node start 2
+expect 0 sherd status --wait 60
+node kill 1
+cp -a "$cluster/node-1.state" "$work/spelt"
+sed '/^node 1 /s/127.0.0.1/localhost/' "$cluster/cluster.conf" >"$cluster/spelt.conf"
+sed -i 's/cluster\.conf/spelt.conf/' "$cluster/node-1.conf"
+grep -q spelt "$cluster/node-1.conf" || fail "its file includes no other"
+node start 1
+for _ in 1 2 3; do
+    expect 0 sherd set fruit quince --timeout 10000
+    sleep 1.1 # a generation lasts a second
+done
+node kill 1
+rm -r "$cluster/node-1.state"
+mv "$work/spelt" "$cluster/node-1.state"
+: >"$cluster/node-1.log"
+sherd cluster start 1 --dir "$cluster" >/dev/null 2>&1
+file_says "$cluster/node-1.log" 'is an old copy'
+await_end_of_copy

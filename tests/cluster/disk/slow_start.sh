@@ -36,5 +36,5 @@ start_slowly
 status_says '"state":"starting"' --json
 echo 'hang pread' >"$work/fault"
 status_says '"vacant":256,' --json
-file_says "$cluster/node-0.log" 'node 2 loses 256 slots: it is silent'
+file_says "$cluster/node-0.log" 'node 2 loses 256 slots: it is unreachable'
 end_fault

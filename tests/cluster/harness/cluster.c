@@ -435,6 +435,8 @@ static bool is_healthy(void *context)
     struct sherd_cluster_info info = {0};
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
     struct cluster_node_stats first = {0}, stats;
+    bool has_spares = c->nodes > c->k + c->m;
+    uint64_t votes = 0;
 
     expect_alive(c);
     if (sherd_cluster_describe(c->client, &outcome, &info) < 0 || outcome != SHERD_OK) {
@@ -447,9 +449,11 @@ static bool is_healthy(void *context)
             return false;
         }
         if (i == 0) first = stats;
-        if (!node_is_well(i, &stats, info.partitions, first.map_version)) return false;
+        votes += stats.voting;
+        if (!node_is_well(i, &stats, has_spares ? stats.voting : info.partitions, first.map_version)) return false;
     }
-    return true;
+    snprintf(trouble, sizeof(trouble), "a slot has no voter");
+    return !has_spares || votes == (uint64_t)info.partitions * (c->k + c->m);
 }
 
 uint64_t cluster_wait_healthy(struct cluster *c, uint64_t timeout_ms)

@@ -209,6 +209,9 @@ file_says() { # FILE TEXT [SECONDS]
 
 node() { expect 0 sherd cluster "$1" "$2" --dir "$cluster"; }
 
+# NODE [all]: it is not running, and loses its shards of dense values, or of all.
+rot() { expect 0 "$SHERD_BUILD/tests/rot" "$cluster/node-$1.state/store-$1" ${2:+"$2"}; }
+
 restart_with_memory() {
     sed -i '/^max_memory/d' "$cluster/node-$1.conf"
     echo "max_memory = \"$2\"" >>"$cluster/node-$1.conf"

@@ -6,10 +6,10 @@ set -u
 . "$(dirname "$0")/../harness/lib.sh"
 needs_hooks
 
-damaging() { # SLOTS COMMAND...
-    slots=$1
+damaging() { # NODES COMMAND...
+    nodes=$1
     shift
-    SHERD_DAMAGE=$slots "$sherd" --timeout 30000 "$@"
+    SHERD_DAMAGE=$nodes "$sherd" --timeout 30000 "$@"
 }
 
 # A node that is late in greeting a client is sent nothing: hence again, until one has refused.
@@ -27,8 +27,8 @@ expect 6 damaging 0x07 set key second;               says "damaged on its way"
 expect 6 damaging 0x07 set key --file "$work/large"; says "damaged on its way"
 expect 0 sherd get key;                              prints first
 
-# Without a PROMISE a conditional write to three copies needs all three.
-expect 0 sherd ns create copies --code 1+2
+# Without a PROMISE a conditional write at 3+3 needs all six.
+expect 0 sherd ns create copies --code 3+3
 expect 0 damaging 0x01 -n copies incr counter; prints 1
 printf 'get counter\nset counter 2\nset other 3\ncommit\n' >"$work/script"
 expect 0 damaging 0x01 -n copies txn <"$work/script"

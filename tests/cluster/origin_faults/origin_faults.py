@@ -151,9 +151,8 @@ def unguarded():
 
 
 def lost():
-    """Writes on three of four nodes lose two more shards."""
+    """Writes on three of four nodes lose all three copies."""
     create("b", "behind", "--tier", "disk")
-    assert json.loads(sherd("ns", "show", "b", "--json"))["min_shards"] == 3
     sherd("status", "--wait", "60")
     values.update(a=b"old", b=b"old")
     is_down.set()
@@ -162,6 +161,8 @@ def lost():
     sherd("ns", "set", "b", "--write", "through", "--timeout", "30s")  # the journal stays guarded
     nodes("kill", 0, 2)
     nodes("wipe", 1, 2)
+    subprocess.run([f"{os.environ['SHERD_BUILD']}/tests/rot", f"{CLUSTER}/node-0.state/store-0"],
+                   check=True)
     sherd("cluster", "start", "--dir", CLUSTER)
     is_down.clear()
     until(lambda: status()["origin_writes"]["lost"] == 3)

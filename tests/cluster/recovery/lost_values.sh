@@ -19,7 +19,7 @@ head -c 5000000 /dev/zero >"$work/large"
 until_it_prints '6 of 6 shards held' sherd set kept-large --file "$work/large" --timeout 30000
 expect 0 set_many kept v 10
 
-echo '== values on five nodes lose two more shards'
+echo '== values on five nodes lose three more shards'
 node kill 5
 expect 0 set_many lost v 80
 expect 0 sherd set large1 --file "$work/large" --timeout 30000
@@ -27,6 +27,7 @@ expect 0 sherd set large2 --file "$work/large" --timeout 30000
 expect 0 sherd -n other set elsewhere v --timeout 30000
 expect 0 sherd set expiring v --ttl 5 --timeout 30000
 for number in 0 3 4; do node kill $number; done
+rot 3
 node wipe 1
 node wipe 2
 expect 0 sherd cluster start --dir "$cluster"

@@ -18,23 +18,22 @@ keeper_waits 1000
 expect 0 sherd mset --timeout 30000 $(seq -f 'key%.0f precious' 1 100) deleted secret changed old
 expect 0 sherd status --wait 60
 
-echo '== with four voters a store takes no write, unless it is told to'
+echo '== four voters take dense writes, unless they are told not to'
 node kill 1
 status_says '"vacant":256,' --json
 expect 0 sherd del deleted --timeout 30000
 expect 0 sherd set changed new --timeout 30000
 node kill 2
 file_says "$cluster/node-0.log" 'node 2 loses 256 slots'
+until_it_prints '4 of 6 shards held' sherd set dense value
+expect 2 sherd ns set default --min-shards 3
+says 'must be 4 to 6'
+expect 0 sherd ns set default --min-shards 5
 expect 5 sherd set refused value --timeout 1000
 expect 1 sherd get refused
 all_are_read
-expect 2 sherd ns set default --min-shards 3
-says 'must be 4 to 6'
-expect 0 sherd ns set default --min-shards 4
-until_it_prints '4 of 6 shards held' sherd set risky value
-expect 0 sherd del risky
 expect 0 sherd ns set default --min-shards 0 --json
-prints '"min_shards":5'
+prints '"min_shards":4'
 
 echo '== a third node loses its disk, and the first two return'
 node wipe 3
@@ -44,6 +43,8 @@ node start 1
 node start 2
 until_it_prints healthy sherd status --wait 60
 all_are_read
+expect 0 sherd get dense
+prints value
 expect 1 sherd get deleted
 expect 0 sherd get changed
 prints new

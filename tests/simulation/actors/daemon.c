@@ -9,6 +9,7 @@
 #include "tests/simulation/actors/engine.h"
 #include "tests/simulation/actors/load.h"
 #include "tests/simulation/actors/node.h"
+#include "tests/simulation/actors/offer.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/scenarios/expiry.h"
 #include "tests/simulation/scenarios/namespaces.h"
@@ -482,6 +483,14 @@ static bool lacks_shard(const struct sim_node *n, uint8_t key)
     return n->cluster->calm && e && !e->has_shard;
 }
 
+/* As server/upkeep/scan.c. */
+static bool can_recode(const struct sim_node *n, uint8_t key)
+{
+    const struct sherd_entry *e = value_of(n, key);
+
+    return e && e->meta.k != 0 && n->states[sim_partition_of(n->cluster, key)].has_all_voters;
+}
+
 /* A mark that is set while it runs is for another one: it may have passed by what is missing then.
  */
 static void start_repair(struct sim_node *n, uint8_t key)
@@ -532,6 +541,7 @@ void sim_daemon_tick(struct sim_node *n)
     if (c->config.takeover) look_at_peer(n); /* else its map is just a late one of the keeper */
     if (!n->map || (n->daemon.ops && sim_client_is_stranded(&n->daemon))) return;
     for (uint16_t i = 0; i < c->partitions; i++) {
+        sim_offer_look(n, i);
         if (!n->catch_ups[i].is_over) look_at_catch_up(n, i);
         if (n->jobs[i].active)
             look_at_job(n, i);
@@ -549,7 +559,7 @@ void sim_daemon_tick(struct sim_node *n)
         if (key >= c->keys) sim_record_sweep(n, key);
         if (is_due(n, key) || cell->is_asked)
             start_task(n, key, TASK_SWEEP);
-        else if ((cell->repair || lacks_shard(n, key)) && cell->repair_at_us <= c->world.now_us)
+        else if ((cell->repair || lacks_shard(n, key) || can_recode(n, key)) && cell->repair_at_us <= c->world.now_us)
             start_repair(n, key);
     }
     sim_uploads_collect(n);

@@ -189,10 +189,7 @@ static uint32_t send_all(struct sim_op *o, const struct sherd_effect *effect)
     uint32_t unsent = 0;
     struct sherd_request r;
 
-    /* As things are when it is made: who stands in is sent it later. */
-    if (effect->message == SHERD_PREPARE && o->op.writer.finishes &&
-        (effect->slots | o->op.writer.dead) == o->op.writer.holders)
-        judge_proposal(o);
+    if (effect->message == SHERD_PREPARE && o->op.writer.finishes) judge_proposal(o);
     if (effect->message == SHERD_PROMISE && !o->op.finisher.answers.seen) {
         size_t bytes = sherd_finisher_room_bytes(o->op.partition);
         sherd_finisher_lend(&o->op.finisher, sim_alloc_raw(world, bytes), bytes);
@@ -274,7 +271,9 @@ static struct sherd_event encode_old(struct sim_op *o)
     if (has_no_memory(o, &refusal)) return refusal;
     if (comes_out_wrong(o)) return (struct sherd_event){.kind = SHERD_EVENT_CORRUPT};
     if (sim_pieces_join(o, bytes)) {
-        sim_value_encode(sim_op_code(o), bytes, sherd_meta_coded_size(&o->op.found),
+        if (o->op.revives && sim_value_read(bytes, sherd_meta_coded_size(&o->op.found), &o->current))
+            sim_markers_note_revival(o, o->current);
+        sim_value_encode(sim_op_code(o), o->op.cut_k, bytes, sherd_meta_coded_size(&o->op.found),
                          &o->old_shards);
         return (struct sherd_event){.kind = SHERD_EVENT_ENCODED};
     }
@@ -291,7 +290,7 @@ static struct sherd_event encode_new(struct sim_op *o)
     struct sherd_event event = {.kind = NO_EVENT};
 
     if (has_no_memory(o, &event)) return event; /* the rest of the list is void */
-    sim_value_encode(sim_op_code(o), bytes, size, &o->shards);
+    sim_value_encode(sim_op_code(o), o->op.cut_k, bytes, size, &o->shards);
     return event;
 }
 

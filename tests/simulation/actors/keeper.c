@@ -16,7 +16,7 @@
 #include "tests/simulation/scenarios/transactions.h"
 
 enum { TICK_US = 40 * SIM_MS, IDLE_TICK_US = 1000 * SIM_MS, HIDDEN_US = 2000 * SIM_MS };
-enum { CACHE_AFTER_MS = SHERD_ALIVE_MS + 200 };
+enum { NEEDED_AFTER_MS = SHERD_ALIVE_MS + 200 };
 
 static uint64_t now_ms(const struct sim_keeper *k) { return k->cluster->world.now_us / 1000; }
 
@@ -173,9 +173,10 @@ static void configure(struct sim_keeper *k)
 
 /* Where as many nodes stay away as the code allows, one that is only late must not be marked out
  * as well. weather.c chooses a long vacate_ms there for the same reason. */
-static uint32_t cache_after_ms(const struct sim_cluster *c)
+static uint32_t needed_after_ms(const struct sim_cluster *c)
 {
-    return c->plan.away || c->config.seed % 4 == 0 ? 0 : CACHE_AFTER_MS;
+    if (c->config.host) return SHERD_NEEDED_AFTER_MS;
+    return c->plan.away || c->config.seed % 4 == 0 ? 0 : NEEDED_AFTER_MS;
 }
 
 /* Begins anew with this map, or none. */
@@ -184,7 +185,7 @@ static void take_up(struct sim_keeper *k, const struct sim_map *map)
     struct sherd_membership_config config = {
         .vacate_after_ms = k->cluster->vacate_ms,
         .move_after_ms = k->cluster->vacate_ms * (k->cluster->config.seed % 3 == 0 ? 2 : 1),
-        .cache_after_ms = cache_after_ms(k->cluster),
+        .needed_after_ms = needed_after_ms(k->cluster),
         .rebalances = k->cluster->plan.moves,
         .init = !k->file,
         .provisional = k->is_file_lost,

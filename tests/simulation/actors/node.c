@@ -213,6 +213,14 @@ static void note_shed(struct sim_cluster *c)
     sim_losses_judge_map(c, c->keeper.file->map);
 }
 
+static void note_code(struct sim_cluster *c, const struct sherd_meta *meta)
+{
+    c->counts->dense += meta->k != 0;
+    if (c->was_lenient || !(meta->flags & SHERD_META_LENIENT)) return;
+    c->was_lenient = true;
+    sim_losses_judge_map(c, c->keeper.file->map);
+}
+
 /* For half of the epochs, nodes and keys, a value is refused for lack of credit instead of space.
  * So an attempt meets either refusal, or both. */
 static bool is_refused_for_credit(const struct sim_node *n, const struct sherd_request *r)
@@ -301,6 +309,7 @@ static bool serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
     if (c->cache && a.kind == SHERD_NACK &&
         (a.reason == SHERD_REASON_FULL || a.reason == SHERD_REASON_STORE_FULL))
         a.flags |= SHERD_ANSWER_BUSY; /* it is evicting */
+    if (a.reason == SHERD_REASON_FULL && sim_node_refuses_changes(n)) a.flags |= SHERD_ANSWER_FAILING;
     carry_out(&change, r, &record, &copy);
     if (!sim_record_is_same(&record, &copy))
         sim_fail(&c->world, "the change of message %u does not say what became of the record",
@@ -310,6 +319,7 @@ static bool serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
     if (a.kind == SHERD_NACK && a.reason == SHERD_REASON_DIFFERENT)
         sim_fail(&c->world, "two values under one ballot of key %d", key);
     if (change.put) sim_markers_note(n, r, key);
+    if (change.put) note_code(c, &r->meta);
     if (change.committed || change.put_committed) sim_markers_note_decided(c, &record, key);
     if (change.stripped) note_shed(c);
     note_collection(n, r, key, &change);
@@ -497,6 +507,7 @@ static void serve(struct sim_node *n, uint8_t from, const struct sherd_envelope 
         r->partition = sherd_namespaces_partition_of(&n->all.namespaces, r->key, r->key_hash);
     }
     c->counts->garbled += flip(c, &r->shard, c->weather.garble);
+    n->all.is_isolated = c->world.now_us / SIM_MS >= n->read_lease_until_ms;
     reason = sherd_partitions_check_request(&n->all, r);
     if (!sim_rights_allow(n, from, r, (uint8_t)key))
         deny(n, from, e, r);
@@ -583,6 +594,23 @@ void sim_node_report(struct sim_node *n)
     sim_send_request(n->cluster, n->id, SIM_KEEPER, &e, &r);
 }
 
+static bool is_cut(const struct sim_cluster *c, uint8_t a, uint8_t b)
+{
+    return c->network.cut_until_us[a][b] > c->world.now_us ||
+           c->network.cut_until_us[b][a] > c->world.now_us;
+}
+
+/* As server/recovery/standing/vouchers.c. An answer that takes time would only shorten the lease. */
+static void renew_read_lease(struct sim_node *n)
+{
+    const struct sim_cluster *c = n->cluster;
+
+    for (const struct sim_node *peer = c->node; peer < c->node + c->nodes; peer++)
+        if (peer != n && peer->up && peer->frozen_until_us <= c->world.now_us && !is_cut(c, n->id, peer->id))
+            sherd_read_lease_note(&n->read_lease, n->map->map, n->all.version, (struct sherd_vouching){peer->id, peer->incarnation, peer->all.version, c->world.now_us / SIM_MS});
+    n->read_lease_until_ms = sherd_read_lease_until_ms(&n->read_lease, n->map->map, n->id);
+}
+
 static void tick(void *context, uint64_t started)
 {
     struct sim_node *n = context;
@@ -590,6 +618,7 @@ static void tick(void *context, uint64_t started)
     if (!n->up || n->started != started) return;
     if (n->frozen_until_us <= n->cluster->world.now_us) {
         sherd_partitions_tick(&n->all, n->cluster->world.now_us / SIM_MS);
+        if (n->map) renew_read_lease(n);
         sim_node_report(n);
         sim_mirror_look(n);
         sim_contention_hand_out_turns(n);
@@ -634,6 +663,8 @@ void sim_node_stop(struct sim_node *n)
     memset(n->rebuilt, 0, sizeof(n->rebuilt));
     memset(n->scanned, 0, sizeof(n->scanned));
     memset(n->mirrors, 0, sizeof(n->mirrors));
+    n->read_lease = (struct sherd_read_lease){0};
+    n->read_lease_until_ms = 0;
     n->all.resumed_in = 0;
     n->all.resume_ms = 0;
     sim_daemon_stop(n);
@@ -641,7 +672,7 @@ void sim_node_stop(struct sim_node *n)
 
 void sim_node_forget(struct sim_node *n, uint16_t partition)
 {
-    sim_trace(&n->cluster->world, "node %u: what it has of partition %u is damaged", n->id,
+    sim_trace(&n->cluster->world, "node %u: what it has of partition %u is damaged, or surplus", n->id,
               partition);
     sherd_partitions_forget(&n->all, partition);
     drop_partition(n, partition);

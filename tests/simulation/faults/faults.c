@@ -193,23 +193,14 @@ static bool may_lose(const struct sim_cluster *c, uint32_t nodes, uint8_t losses
 
 bool sim_faults_lose_many(struct sim_cluster *c)
 {
-    struct sherd_quorum quorum =
-        sherd_quorum_of((uint8_t)(c->config.code.k + c->config.code.m), c->config.code.k);
-    uint8_t losses = (uint8_t)(quorum.q - 1 < c->config.code.m ? quorum.q - 1 : c->config.code.m);
     uint32_t nodes = 0;
 
-    while (sherd_slots_count(nodes) < losses)
+    while (sherd_slots_count(nodes) < c->config.code.m)
         nodes |= UINT32_C(1) << sim_below(&c->world, c->nodes);
-    if (!may_lose(c, nodes, losses)) return false;
+    if (!may_lose(c, nodes, c->config.code.m)) return false;
     c->counts->lost_many++;
-    for (uint8_t i = 0; i < c->nodes; i++) {
-        if (!(nodes >> i & 1)) continue;
-        c->counts->wipes++;
-        sim_node_wipe(&c->node[i]);
-        tell_all(c, i);
-    }
-    for (uint8_t i = 0; i < c->nodes; i++)
-        if (nodes >> i & 1) start_node(c, i);
+    sim_faults_take_away(c, nodes, true);
+    sim_faults_return(c);
     return true;
 }
 
@@ -483,7 +474,9 @@ static bool can_do_without(const struct sim_cluster *c, uint32_t nodes)
                                          !(nodes >> x->node[slot] & 1) &&
                                          !(nodes >> p->node[slot] & 1)));
             }
-            if (left < sherd_quorum_of(sherd_slots_count(x->voters), p->k).q) return false;
+            struct sherd_quorum quorum = sherd_epoch_quorum(p, x);
+
+            if (left < quorum.q || (c->weather.quorum != 0 && left < quorum.lenient)) return false;
         }
     }
     return true;
@@ -507,6 +500,17 @@ static void leave(struct sim_cluster *c, uint8_t node)
     if (!c->node[node].up) return;
     sim_node_stop(&c->node[node]);
     tell_all(c, node);
+}
+
+void sim_faults_take_away(struct sim_cluster *c, uint32_t nodes, bool loses_state)
+{
+    c->away |= nodes;
+    for (uint8_t i = 0; i < c->nodes; i++) {
+        if (!(nodes >> i & 1)) continue;
+        leave(c, i);
+        c->counts->wipes += loses_state;
+        if (loses_state) sim_node_wipe(&c->node[i]);
+    }
 }
 
 void sim_faults_return(struct sim_cluster *c)

@@ -9,9 +9,11 @@ void sim_faults_start(struct sim_cluster *c);
 /* Everything is mended: links, nodes, keeper, clients. Some nodes may stay away, if the plan says
  * so (c->away): a write quorum is there without them. */
 void sim_faults_end(struct sim_cluster *c);
+/* These nodes stop until sim_faults_return(). */
+void sim_faults_take_away(struct sim_cluster *c, uint32_t nodes, bool loses_state);
 void sim_faults_return(struct sim_cluster *c);
 
-/* min(m, q - 1) of the nodes lose their state at once, but none where fewer than k voters would
+/* m of the nodes lose their state at once, but none where fewer than k voters would
  * keep theirs: false. */
 bool sim_faults_lose_many(struct sim_cluster *c);
 /* A node forgets a partition, whatever the weather allows. */

@@ -32,15 +32,15 @@ static bool lacks_witness(const struct sim_cluster *c, const struct sherd_epoch 
             !sherd_map_descends(c->keeper.file->map, n->all.term, n->all.version));
 }
 
-/* How many more voters of `x` may lose their state before a value that q of them hold has fewer
- * than k shards, or a conditional write cannot be judged (PROTOCOL 9.2); negative: too many have. A
- * value without parity needs them all. */
+/* How many more voters of `x` may lose their state before a value is lost (PROTOCOL 9.2); negative:
+ * too many have. A value without parity needs them all. */
 static int to_spare(const struct sim_cluster *c, uint16_t partition,
                     const struct sherd_partition *p, const struct sherd_epoch *x)
 {
-    struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
-    int left = c->shed ? 0 : MIN(quorum.q - quorum.k, quorum.f + quorum.q - quorum.n - 1);
+    struct sherd_quorum quorum = sherd_epoch_quorum(p, x);
+    int left = c->was_lenient ? sherd_quorum_losses(quorum) : quorum.n - quorum.k;
 
+    if (c->shed) left = 0;
     for (uint32_t rest = x->voters; rest; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         bool rots = c->weather.rot != 0 && p->node[slot] == c->weather.rotten;
@@ -132,17 +132,44 @@ static uint8_t count_lost(const struct sim_cluster *c, uint16_t partition,
 static bool can_be_traced(const struct sim_cluster *c, uint16_t partition,
                           const struct sherd_partition *p)
 {
-    struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(p->open[0].voters), p->k);
+    struct sherd_quorum quorum = sherd_epoch_quorum(p, &p->open[0]);
 
     return p->open_count == 1 && quorum.n - count_lost(c, partition, p) >= quorum.r;
+}
+
+static bool ends_takeover(const struct sherd_map *map)
+{
+    return map->term_before != 0 && map->version == map->term + 1u;
 }
 
 /* Whether a takeover ends here that may have known no live epoch of the partition. */
 static bool was_in_doubt(const struct sim_cluster *c, const struct sherd_map *map,
                          const struct sherd_partition *p)
 {
-    return map->term_before != 0 && map->version == map->term + 1u &&
-           p->open[0].epoch > sim_map_find(c, map->term)->live;
+    return ends_takeover(map) && p->open[0].epoch > sim_map_find(c, map->term)->live;
+}
+
+/* Whether so many nodes have lost their state that they could have gone on alone before. With the
+ * keeper's file gone too, nobody can know that they have not (PROTOCOL 10). */
+static bool lacks_witnesses(const struct sim_cluster *c, const struct sherd_map *map, uint16_t i)
+{
+    const struct sherd_partition *p = &map->partitions[i];
+    unsigned intact = 0;
+
+    for (uint8_t node = 0; node < c->nodes; node++)
+        intact += c->node[node].incarnation == sim_map_find(c, map->term)->nodes[node].incarnation;
+    for (const struct sherd_epoch *x = p->open; x < p->open + p->open_count; x++) {
+        struct sherd_quorum quorum = sherd_epoch_quorum(p, x);
+        int witnesses = 0;
+
+        for (uint32_t rest = x->voters; rest; rest &= rest - 1)
+            witnesses += sim_losses_is_intact(c, i, p, x, sherd_slots_first(rest)) &&
+                         !lacks_witness(c, x, sherd_slots_first(rest));
+        if (witnesses < quorum.r || (witnesses < quorum.q && sherd_quorum_needs_lease(quorum, c->nodes) &&
+                                     2 * intact < c->nodes))
+            return true;
+    }
+    return false;
 }
 
 static bool may_be_given_up(const struct sim_cluster *c, const struct sherd_map *map, uint16_t i)
@@ -150,6 +177,7 @@ static bool may_be_given_up(const struct sim_cluster *c, const struct sherd_map 
     const struct sherd_partition *p = &map->partitions[i];
 
     if (sherd_map_is_fence(map)) return true; /* that only repeats a map */
+    if (ends_takeover(map) && p->k <= p->m && lacks_witnesses(c, map, i)) return true;
     /* For a new namespace that may take fewer losses than its code bears (PROTOCOL 10). */
     if (was_in_doubt(c, map, p))
         return c->lossy || (i >= c->default_partitions && count_lost(c, i, p) >= p->k);
@@ -219,6 +247,6 @@ void sim_losses_judge_write(const struct sim_op *o)
         return;
 
     const struct sherd_namespace *ns = sherd_namespaces_of_key(&o->op.map->namespaces, o->op.key);
-    if (ns && sherd_slots_count(o->op.partition->voters) < sherd_namespace_min_shards(ns))
+    if (ns && sherd_slots_count(sherd_partition_counted(o->op.partition)) < sherd_namespace_min_shards(ns))
         sim_fail(&c->world, "key %u: a write is acknowledged with too few shards", o->key);
 }

@@ -102,6 +102,15 @@ static void make_way_for_moves(struct sim_world *w, struct sim_weather *weather)
     weather->fault_us = PICK(w, 200000, 1000000, 3000000);
 }
 
+/* Nothing may excuse a loss, or a long wait. */
+static void make_way_for_a_host(struct sim_cluster *c)
+{
+    c->weather.gentle = true;
+    c->weather.ruin = false;
+    c->weather.quorum = c->weather.rot = c->weather.shed = 0;
+    c->vacate_ms = 30000;
+}
+
 static void turn_off(struct sim_weather *w, uint64_t kinds)
 {
 #define X(name, unit, text) \
@@ -144,6 +153,7 @@ void sim_weather_draw(struct sim_cluster *c, unsigned storm)
     c->weather.keeper_deposed = PICK(w, 0, 0, 0, 1, 4);
     c->weather.keeper_doubts = PICK(w, 0, 0, 0, 100000, 400000);
     if (c->plan.moves) make_way_for_moves(w, &c->weather);
+    if (c->config.host) make_way_for_a_host(c);
     sim_leave(w, saved);
     if (c->config.skips) turn_off(&c->weather, c->config.skips->weather);
 }

@@ -138,10 +138,13 @@ static void judge_key(struct sim_cluster *c, uint8_t key)
     if (p->lost || p->epoch > c->keeper.map->live || intact_of(c, index, stay) != stay) return;
     answers = answers_of(c, key, intact_of(c, index, p->voters | stay), seen);
     if (answers.count == 0 || seen[0].committed == 0) return;
-    shards = sherd_answers_shards(&answers, seen[0].version);
-    if (sherd_meta_is_empty(&seen[0].meta, sim_wall_ms(c, 0)) || sherd_slots_count(shards) < p->k)
+    shards = sherd_answers_supply(&answers, seen).shards;
+
+    uint8_t k = sherd_meta_k(&seen[0].meta, p->k);
+
+    if (sherd_meta_is_empty(&seen[0].meta, sim_wall_ms(c, 0)) || sherd_slots_count(shards) < k)
         return;
-    if (sherd_slots_count(shards & stay) < p->k)
+    if (sherd_slots_count(shards & stay) < k)
         sim_fail(&c->world, "key %u: nodes are vacated without which it is lost", key);
 }
 

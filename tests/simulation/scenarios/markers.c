@@ -75,8 +75,22 @@ void sim_markers_note_decided(struct sim_cluster *c, const struct sherd_record *
 {
     for (uint8_t i = 0; i < record->count; i++) {
         const struct sherd_entry *e = &record->entries[i];
+        if (e->committed && !(e->meta.flags & SHERD_META_LOST))
+            c->key[key].decided = sherd_ballot_max(c->key[key].decided, e->version);
         if (!e->committed || !(e->meta.flags & SHERD_META_LOST)) continue;
         struct sim_marker *marker = marker_of(c, key, e->version);
         if (marker && history_is_open(marker->call)) marker->call->end = c->world.order;
     }
+}
+
+void sim_markers_note_revival(const struct sim_op *o, int64_t value)
+{
+    struct sim_cluster *c = o->client->cluster;
+    struct sherd_ballot decided = c->key[o->key].decided;
+    struct history_call *call = history_add(&c->history[o->key], HISTORY_SET, c->world.order);
+
+    c->counts->revived++;
+    if (call) call->value = value;
+    if (sherd_ballot_compare(decided, o->op.version) > 0 && sherd_ballot_compare(decided, o->op.chosen) < 0)
+        sim_fail(&c->world, "key %u: a value comes back that had been replaced", o->key);
 }

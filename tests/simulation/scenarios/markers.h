@@ -14,4 +14,7 @@ void sim_markers_judge(const struct sim_op *o);
 void sim_markers_note(struct sim_node *n, const struct sherd_request *r, int key);
 void sim_markers_note_decided(struct sim_cluster *c, const struct sherd_record *record, int key);
 
+/* The operation is about to propose `value` in the place of the marker of its loss. */
+void sim_markers_note_revival(const struct sim_op *o, int64_t value);
+
 #endif

@@ -57,11 +57,11 @@ bool sim_is_key_settled(const struct sim_cluster *c, uint8_t key, bool may_lack,
     for (uint32_t rest = p->voters; rest; rest &= rest - 1) {
         uint16_t node = p->node[sherd_slots_first(rest)];
         const struct sherd_record *r = &c->node[node].cells[key].record;
-        const struct sherd_entry *e = r->count ? &r->entries[0] : NULL;
+        const struct sherd_entry *e = r->count ? &r->entries[r->count - 1] : NULL;
         bool is_empty = e && sherd_meta_is_empty(&e->meta, wall_ms);
 
         *why = "an entry is undecided";
-        if (r->count > 1 || (e && !e->committed)) return false;
+        if (r->count > 1 + (e && sherd_meta_is_remnant(&r->entries[0].meta, &e->meta)) || (e && !e->committed)) return false;
         if (e && sherd_meta_is_absent(&e->meta, wall_ms))
             e = NULL; /* others may have forgotten it */
         if (rest == p->voters) first = e;
@@ -69,6 +69,8 @@ bool sim_is_key_settled(const struct sim_cluster *c, uint8_t key, bool may_lack,
         /* It had not heard of the decision, and has none or the one before: compare.h finds it. */
         if (!e != !first || (e && !sherd_ballot_equal(e->version, first->version))) return may_lack;
         if (e && !is_empty && !e->has_shard) return false;
+        *why = "a value stays dense";
+        if (e && !is_empty && e->meta.k != 0) return false;
     }
     return true;
 }

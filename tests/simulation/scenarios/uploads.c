@@ -4,7 +4,7 @@
 
 #include "client/engine/holders.h"
 #include "client/value/compute.h"
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 #include "server/recovery/chunks.h"
 #include "server/recovery/large/reclaim.h"
 #include "tests/simulation/actors/engine.h"

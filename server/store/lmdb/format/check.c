@@ -163,14 +163,14 @@ static int take_piece(struct check *c, struct sherd_bytes key, struct sherd_byte
 
 static bool is_format_known(const struct check *c)
 {
-    return c->format == SHERD_LMDB_FORMAT_OLDEST || c->format == SHERD_LMDB_FORMAT;
+    return c->format == SHERD_LMDB_FORMAT_OLDEST || c->format == SHERD_LMDB_FORMAT_LENIENT || c->format == SHERD_LMDB_FORMAT;
 }
 
 static void take_state(struct check *c, struct sherd_bytes_reader *in)
 {
     c->transaction = sherd_bytes_take_u64(in) ^ c->identity;
     if (c->is_older || !is_format_known(c)) return; /* 'f' comes before 's' */
-    c->totals->has_older_format = c->format < SHERD_LMDB_FORMAT;
+    c->totals->has_older_format = c->format == SHERD_LMDB_FORMAT_OLDEST;
     c->totals->next_id = sherd_bytes_take_u64(in);
     for (unsigned i = 0; i < SHERD_NOTES; i++)
         c->totals->note_crcs[i] = sherd_bytes_take_u32(in);

@@ -35,7 +35,8 @@
 #define SHERD_LMDB_DB_JOURNAL "journal"
 
 enum {
-    SHERD_LMDB_FORMAT = 6,
+    SHERD_LMDB_FORMAT = 7,
+    SHERD_LMDB_FORMAT_LENIENT = 6, /* its entries lack the flag STRICT, and need no conversion */
     SHERD_LMDB_FORMAT_OLDEST = 4, /* has no segments; it is upgraded when it is opened */
     SHERD_LMDB_NOTE_KEY_BYTES_MAX = 4,
     SHERD_LMDB_PART_KEY_BYTES = 3,

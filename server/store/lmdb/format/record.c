@@ -15,7 +15,7 @@ enum entry_flags {
     HAS_VERSION = 16,
     EXPIRES = 32,
     EXTENDED = 64,
-    ENTRY_FLAGS = 127,
+    STRICT = 128, /* not LENIENT, which all entries of formats 4 and 6 are */
 };
 
 void sherd_stored_db_key(struct sherd_stored_name name, uint8_t out[SHERD_STORED_DB_KEY_BYTES])
@@ -169,7 +169,6 @@ static uint64_t take_entry(struct sherd_bytes_reader *in, struct sherd_entry *e)
 {
     uint8_t flags = sherd_bytes_take_u8(in);
 
-    sherd_bytes_require(in, flags <= ENTRY_FLAGS);
     sherd_bytes_require(in, (flags & HAS_SHARD) || !(flags & ELSEWHERE));
     e->committed = (flags & COMMITTED) != 0;
     e->shown = (flags & SHOWN) != 0;
@@ -189,7 +188,10 @@ static uint64_t take_entry(struct sherd_bytes_reader *in, struct sherd_entry *e)
         sherd_bytes_require(in, e->meta.expires_ms != 0);
     }
     e->meta.size = sherd_bytes_take_u32(in);
-    sherd_meta_take_extension(in, (flags & EXTENDED) != 0, &e->meta);
+    /* A record is written again from what was read, so nothing may be skipped. */
+    bool is_known = sherd_meta_take_extension(in, (flags & EXTENDED) != 0, &e->meta);
+    sherd_bytes_require(in, is_known && !(e->meta.flags & SHERD_META_LENIENT));
+    if (!(flags & STRICT)) sherd_meta_make_lenient(&e->meta);
     e->crc = sherd_bytes_take_u32(in);
     return take_shard(in, flags, e);
 }
@@ -220,20 +222,30 @@ bool sherd_stored_is_any(const struct sherd_record *r)
     return r->count != 0 || sherd_record_has_bounds(r);
 }
 
+static struct sherd_meta extended_part(const struct sherd_entry *e)
+{
+    struct sherd_meta meta = e->meta;
+
+    meta.flags &= (uint16_t)~SHERD_META_LENIENT;
+    return meta;
+}
+
 static uint8_t flags_of(const struct sherd_entry *e, uint64_t shard_id)
 {
     bool versioned = !sherd_ballot_equal(e->ballot, e->version);
+    struct sherd_meta meta = extended_part(e);
 
     return (uint8_t)((e->committed ? COMMITTED : 0) | (e->shown ? SHOWN : 0) |
                      (e->has_shard ? HAS_SHARD : 0) | (shard_id != 0 ? ELSEWHERE : 0) |
                      (versioned ? HAS_VERSION : 0) | (e->meta.expires_ms != 0 ? EXPIRES : 0) |
-                     (sherd_meta_is_extended(&e->meta) ? EXTENDED : 0));
+                     (sherd_meta_is_extended(&meta) ? EXTENDED : 0) | (e->meta.flags & SHERD_META_LENIENT ? 0 : STRICT));
 }
 
 static size_t entry_bytes(const struct sherd_entry *e, uint64_t shard_id)
 {
     uint8_t flags = flags_of(e, shard_id);
-    size_t size = 2 + SHERD_STORED_BALLOT_BYTES + 8 + 4 + 4 + sherd_meta_extension_size(&e->meta);
+    struct sherd_meta meta = extended_part(e);
+    size_t size = 2 + SHERD_STORED_BALLOT_BYTES + 8 + 4 + 4 + sherd_meta_extension_size(&meta);
 
     if (flags & HAS_VERSION) size += SHERD_STORED_BALLOT_BYTES;
     if (flags & EXPIRES) size += 8;
@@ -244,15 +256,16 @@ static size_t entry_bytes(const struct sherd_entry *e, uint64_t shard_id)
 static uint8_t *put_entry(uint8_t *at, const struct sherd_entry *e, uint64_t shard_id)
 {
     uint8_t flags = flags_of(e, shard_id);
+    struct sherd_meta meta = extended_part(e);
 
     at = sherd_bytes_put_u8(at, flags);
-    at = sherd_bytes_put_u8(at, e->meta.flags);
+    at = sherd_bytes_put_u8(at, (uint8_t)e->meta.flags);
     at = put_ballot(at, e->ballot);
     if (flags & HAS_VERSION) at = put_ballot(at, e->version);
     at = sherd_bytes_put_u64(at, e->meta.checksum);
     if (flags & EXPIRES) at = sherd_bytes_put_u64(at, e->meta.expires_ms);
     at = sherd_bytes_put_u32(at, e->meta.size);
-    at = sherd_meta_put_extension(at, &e->meta);
+    at = sherd_meta_put_extension(at, &meta);
     at = sherd_bytes_put_u32(at, e->crc);
     if (!(flags & HAS_SHARD)) return at;
     at = sherd_bytes_put_u32(at, (uint32_t)e->shard.size);

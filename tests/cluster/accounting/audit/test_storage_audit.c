@@ -67,7 +67,7 @@ static void plant(const char *key, size_t size, uint32_t holders, uint32_t wrong
 
     r.meta.size = (uint32_t)size;
     TEST_CHECK(sherd_codes_prepare(&codes, sherd_engine_map(engine)) == 0);
-    TEST_CHECK(sherd_shards_encode(&shards, sherd_codes_of(&codes, &p),
+    TEST_CHECK(sherd_shards_encode(&shards, sherd_codes_of(&codes, &p, p.k),
                                    (struct sherd_bytes){value, size}) == 0);
     for (r.slot = 0; r.slot < NODES; r.slot++) {
         if (!sherd_slots_has(holders, r.slot)) continue;

@@ -73,15 +73,8 @@ txn=$(sed -n 's/.*"txn":"\([^"]*\)".*/\1/p' "$out")
 expect 0 as writer txn resolve "$txn" --timeout 10000;  prints "rolled back"
 expect 0 as reader txn ls;                              prints "no key waits"
 
-# Each write reaches two of the three nodes, and then one node dies. For two of the keys, no read
-# can tell whether the write is complete.
+# No read can tell whether a write is complete that only the dead node may lack.
 echo "== a reader gets the values of writers that died before their COMMIT"
-for mask in 1 2 4; do
-    export SHERD_DAMAGE=$mask
-    dies_at quorum as writer set -n ours "half$mask" "$mask"
-done
-unset SHERD_DAMAGE
+dies_at quorum as writer set -n ours half held
 node kill 2
-for mask in 1 2 4; do
-    expect 0 as reader get -n ours "half$mask";         is "$mask"
-done
+expect 0 as reader get -n ours half;                    is held

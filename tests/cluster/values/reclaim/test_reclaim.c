@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "client/engine/holders.h"
-#include "coord/operation/lease.h"
+#include "coord/operation/large/lease.h"
 #include "tests/cluster/harness/cluster.h"
 
 enum {

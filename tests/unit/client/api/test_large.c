@@ -12,7 +12,7 @@
 
 #include "client/base/clock.h"
 #include "client/engine/inspect.h"
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 #include "tests/support/client_fixture.h"
 
 enum { SIZE = 2 * SHERD_VALUE_MAX + 12345, DEADLINE_US = 10000000, STALL_MS = 10000 };

@@ -170,9 +170,8 @@ static void gives_the_defaults(void **state)
     assert_int_equal(conf.scrub_rate_bytes, 8 << 20);
     assert_int_equal(conf.vacate_after_ms, 30000);
     assert_int_equal(conf.move_after_ms, 600000);
-    assert_int_equal(conf.cache_after_ms, 3000);
     assert_int_equal(conf.max_disk_bytes, 0);
-    assert_int_equal(conf.straggler_ms, 20);
+    assert_int_equal(conf.straggler_ms, 200);
     assert_int_equal(conf.partitions, 256);
     assert_int_equal(conf.log_level, SHERD_CONF_INFO);
     assert_true(conf.is_store_unchosen);
@@ -217,7 +216,6 @@ static void reads_every_option(void **state)
     assert_int_equal(conf.recovery_rate_bytes, 0);
     assert_int_equal(conf.vacate_after_ms, 1000);
     assert_int_equal(conf.move_after_ms, 1000);
-    assert_int_equal(conf.cache_after_ms, 0);
     assert_true(conf.max_disk_bytes == UINT64_C(1) << 40);
     assert_int_equal(conf.log_level, SHERD_CONF_DEBUG);
     sherd_conf_fini(&conf);

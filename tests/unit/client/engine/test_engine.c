@@ -92,22 +92,35 @@ static void test_small_reads_ask_the_same_nodes(void **state)
     assert_int_equal(asked, 4);
 }
 
-/* Too few nodes for a quorum: nothing is sent, nothing changes. */
+/* Returns when the client has noticed. */
+static void switch_node(struct fixture *f, uint16_t node, enum fake_mode mode)
+{
+    atomic_store(&f->cluster->modes[node], mode);
+    while (sherd_engine_is_reachable(sherd_client_engine(f->client), node) != (mode == FAKE_GOOD))
+        assert_true(sherd_poll(f->client, 10) >= 0);
+}
+
+/* Two down leave a dense write. With three, nothing is sent. */
 static void test_no_quorum(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_op op = {
-        .kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("v"), .timeout_ms = 300};
+    struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("dense")};
+    struct sherd_op where = {.kind = SHERD_OP_EXPLAIN, .key = TEXT("k")};
 
-    assert_int_equal(set(f, "k", TEXT("old")), SHERD_OK);
-    atomic_store(&f->cluster->modes[0], FAKE_DOWN);
-    atomic_store(&f->cluster->modes[1], FAKE_DOWN);
-    while (sherd_engine_is_reachable(sherd_client_engine(f->client), 0) ||
-           sherd_engine_is_reachable(sherd_client_engine(f->client), 1))
-        assert_true(sherd_poll(f->client, 10) >= 0);
+    greet_all(f);
+    switch_node(f, 0, FAKE_DOWN);
+    switch_node(f, 1, FAKE_DOWN);
+    run(f, &op);
+    assert_int_equal(op.outcome, SHERD_OK);
+    assert_int_equal(op.shards_held, 4);
+    check_value(f, "k", TEXT("dense"));
+    run(f, &where);
+    assert_true(where.k == 4 && where.value_k == 2);
+
+    switch_node(f, 2, FAKE_DOWN);
+    op.timeout_ms = 300;
     run(f, &op);
     assert_int_equal(op.outcome, SHERD_NO_QUORUM);
-    check_value(f, "k", TEXT("old"));
 }
 
 /* A get that finds all nodes so for longer than three of its rounds. Returns how often the first
@@ -343,16 +356,12 @@ static void test_nodes_return(void **state)
     struct fixture *f = *state;
     struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("v")};
 
-    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    atomic_store(&f->cluster->modes[2], FAKE_DOWN);
-    while (sherd_engine_is_reachable(sherd_client_engine(f->client), 2))
-        assert_true(sherd_poll(f->client, 10) >= 0);
-    atomic_store(&f->cluster->modes[2], FAKE_GOOD);
-    while (!sherd_engine_is_reachable(sherd_client_engine(f->client), 2))
-        assert_true(sherd_poll(f->client, 10) >= 0);
+    greet_all(f);
+    switch_node(f, 2, FAKE_DOWN);
+    switch_node(f, 2, FAKE_GOOD);
     run(f, &op);
     assert_int_equal(op.outcome, SHERD_OK);
-    assert_int_equal(op.shards_held, 6);
+    assert_int_equal(op.shards_held, 5); /* the map has given that life no slot */
     assert_int_equal(stats_of(f)->reconnects, 1);
 }
 
@@ -370,7 +379,7 @@ static void count_requests(const struct fixture *f, int *sum, int *least)
 }
 
 /* Gives the number of requests that the nodes had then. */
-static int stop_two_after_a_set(struct fixture *f, enum fake_mode mode)
+static int stop_three_after_a_set(struct fixture *f, enum fake_mode mode)
 {
     uint64_t end_us = sherd_clock_now_us() + 60000000;
     int sum, least;
@@ -382,7 +391,7 @@ static int stop_two_after_a_set(struct fixture *f, enum fake_mode mode)
         assert_true(sherd_clock_now_us() < end_us);
     }
     greet_all(f);
-    for (unsigned i = 1; i < 3; i++)
+    for (unsigned i = 1; i < 4; i++)
         atomic_store(&f->cluster->modes[i], mode);
     return sum;
 }
@@ -399,21 +408,17 @@ static void check_that_a_set_is_not_sent(struct fixture *f, int requests_before)
     assert_int_equal(op.outcome, SHERD_NO_QUORUM);
 }
 
-/* Nodes 1 and 2 come back without what they knew, and the map does not know it yet: they have no
- * votes in it, so there is no quorum to write to, and nothing is sent to the other four. */
+/* Nodes 1 to 3 come back without what they knew, and the map does not know it yet: they have no
+ * votes in it, so there is no quorum to write to, and nothing is sent to the other three. */
 static void test_no_votes_of_other_lives(void **state)
 {
     struct fixture *f = *state;
-    int before = stop_two_after_a_set(f, FAKE_DOWN);
+    int before = stop_three_after_a_set(f, FAKE_DOWN);
 
-    while (sherd_engine_is_reachable(sherd_client_engine(f->client), 1) ||
-           sherd_engine_is_reachable(sherd_client_engine(f->client), 2))
-        assert_true(sherd_poll(f->client, 10) >= 0);
-    for (unsigned i = 1; i < 3; i++)
-        atomic_store(&f->cluster->modes[i], FAKE_GOOD);
-    while (!sherd_engine_is_reachable(sherd_client_engine(f->client), 1) ||
-           !sherd_engine_is_reachable(sherd_client_engine(f->client), 2))
-        assert_true(sherd_poll(f->client, 10) >= 0);
+    for (uint16_t node = 1; node < 4; node++) {
+        switch_node(f, node, FAKE_DOWN);
+        switch_node(f, node, FAKE_GOOD);
+    }
     check_that_a_set_is_not_sent(f, before);
 }
 
@@ -422,9 +427,9 @@ static void test_no_votes_of_who_is_just_late(void **state)
 {
     struct fixture *f = *state;
     struct sherd_peers *ps = sherd_engine_peers(sherd_client_engine(f->client));
-    int before = stop_two_after_a_set(f, FAKE_PAUSED);
+    int before = stop_three_after_a_set(f, FAKE_PAUSED);
 
-    for (uint16_t node = 1; node < 3; node++) {
+    for (uint16_t node = 1; node < 4; node++) {
         struct sherd_peer *p = sherd_peers_of(ps, node);
         p->pings[p->ping_first] =
             (struct sherd_ping){.polled_us = ps->polled_us - 3 * SHERD_LATE_US};
@@ -434,7 +439,7 @@ static void test_no_votes_of_who_is_just_late(void **state)
     check_that_a_set_is_not_sent(f, before);
 }
 
-/* The map knows two nodes' new lives, but has not begun an epoch in which they are learners. */
+/* The map knows three nodes' new lives, but has not begun an epoch in which they are learners. */
 static void test_no_votes_before_the_epoch(void **state)
 {
     struct fixture *f = *state;
@@ -442,7 +447,7 @@ static void test_no_votes_before_the_epoch(void **state)
         .kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("v"), .timeout_ms = 300};
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    for (unsigned i = 1; i < 3; i++)
+    for (unsigned i = 1; i < 4; i++)
         atomic_store(&f->cluster->since[i], 2);
     atomic_store(&f->cluster->version, 2);
     run(f, &op);
@@ -546,6 +551,7 @@ static void test_no_second_promise_while_nodes_are_behind(void **state)
     struct sherd_op op = {
         .kind = SHERD_OP_SHUT, .key = TEXT("k"), .large = 1 << 16, .done = ignore_end};
 
+    use_code(f, 2, 4); /* four nodes can be read, but a Finish needs five */
     greet_all(f);
     atomic_store(&f->cluster->modes[4], FAKE_PAUSED);
     atomic_store(&f->cluster->modes[5], FAKE_PAUSED);

@@ -364,7 +364,8 @@ static void a_silent_node_does_not_make_writes_look_long(void **state)
     sherd_engine_flow(e)->congestion.flight_us = 0;
     atomic_store(&f->cluster->modes[5], FAKE_SILENT);
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    assert_in_range(sherd_engine_flow(e)->congestion.flight_us, 1, STRAGGLER_US / 8 - 1);
+    /* An attempt that has failed says nothing of the link. */
+    assert_int_equal(sherd_engine_flow(e)->congestion.flight_us, 0);
 }
 
 /* Else the window would grow by twice what the link has carried. */

@@ -161,7 +161,7 @@ static void without_the_right(void **state)
     assert_null(sherd_refusal_text(f->client));
 }
 
-/* At 4+2 a write needs five nodes, and a read four. */
+/* At 4+2 writes and reads need four nodes. */
 static void refused_by_some_nodes(void **state)
 {
     struct fixture *f = *state;
@@ -173,11 +173,12 @@ static void refused_by_some_nodes(void **state)
 
     f->cluster->modes[4] = FAKE_REVOKING;
     reopen(f);
-    assert_int_equal(set(f, "k", TEXT("other")), SHERD_DENIED);
-    check_value(f, "k", TEXT("value"));
+    assert_int_equal(set(f, "k", TEXT("other")), SHERD_OK);
+    check_value(f, "k", TEXT("other"));
 
     f->cluster->modes[3] = FAKE_REVOKING;
     reopen(f);
+    assert_int_equal(set(f, "k", TEXT("third")), SHERD_DENIED);
     assert_int_equal(get(f), SHERD_DENIED);
     scan_for_nothing(f, "", SHERD_DENIED);
 }

@@ -98,6 +98,9 @@ static void test_others_ask_for_themselves(void **state)
 static void test_a_decision_is_found_without_a_write_quorum(void **state)
 {
     struct fixture *f = *state;
+
+    use_code(f, 2, 4); /* four nodes can be read, but a write needs five */
+
     struct sherd_ballot aborted = new_id(f), undecided = new_id(f), committed = new_committed(f);
     struct answers a = {0};
 

@@ -4,7 +4,8 @@
  * dropped. There are no values: that one could have been written is enough.
  *
  * What must hold after every step, for the first partitions of every namespace: once an epoch is
- * live, fewer than min(q, r) voters answer in any epoch before it; no incarnation is given twice; a
+ * live, too few voters for a write answer in any epoch before it, and too few for a read have
+ * leases, though all nodes vouch for each other whenever they may; no incarnation is given twice; a
  * takeover misses no epoch that q voters have answered in, or says that something is lost. And when
  * the weather clears, every partition becomes clean with all slots voting; for that an operator
  * removes any store that the keeper refuses. That a takeover ends without him the simulator shows.
@@ -22,6 +23,7 @@
 #include "coord/membership/map_codec.h"
 #include "coord/membership/takeover.h"
 #include "coord/replica/partition.h"
+#include "coord/replica/read_lease.h"
 #include "tests/support/random.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -48,6 +50,7 @@ struct published {
 struct node {
     struct sherd_partitions view;
     struct sherd_partition_state states[PARTITIONS_MAX];
+    struct sherd_read_lease lease;
     struct published *held; /* NULL: none */
     uint8_t rebuilt[SHERD_PARTITIONS / 8], scanned[SHERD_PARTITIONS / 8];
     bool silent, refuses, is_full;
@@ -336,10 +339,22 @@ static void node_turn(struct world *w, uint16_t id, bool calm)
     if (calm || below(w, 4)) beat(w, id, calm);
 }
 
+static void renew_leases(struct world *w)
+{
+    for (uint16_t id = 0; id < w->code->nodes; id++) {
+        struct node *n = &w->nodes[id];
+
+        if (!n->held) continue;
+        for (uint16_t peer = 0; peer < w->code->nodes; peer++)
+            sherd_read_lease_note(&n->lease, n->held->map, n->view.version, (struct sherd_vouching){peer, w->nodes[peer].view.incarnation, w->nodes[peer].view.version, w->now_ms});
+        n->view.is_isolated = w->now_ms >= sherd_read_lease_until_ms(&n->lease, n->held->map, id);
+    }
+}
+
 /* ---- what must hold ---- */
 
 /* Voters of the partition, as it is in `x`, whose nodes answer for it. */
-static uint8_t answering(const struct world *w, const struct published *x, uint16_t partition)
+static uint8_t answering(const struct world *w, const struct published *x, uint16_t partition, bool reads)
 {
     const struct sherd_partition *p = sherd_map_partition(x->map, partition);
     uint8_t count = 0;
@@ -348,7 +363,8 @@ static uint8_t answering(const struct world *w, const struct published *x, uint1
         uint8_t slot = sherd_slots_first(rest);
         const struct node *n = &w->nodes[p->node[slot]];
         if (n->states[partition].incarnation == p->incarnation[slot] &&
-            sherd_partitions_check(&n->view, partition, p->epoch, slot) == SHERD_REASON_NONE)
+            sherd_partitions_check(&n->view, partition, p->epoch, slot) == SHERD_REASON_NONE &&
+            !(reads && sherd_partitions_lacks_lease(&n->view, partition)))
             count++;
     }
     return count;
@@ -367,8 +383,8 @@ static void check_epochs(const struct world *w, uint16_t partition)
 
         if (owner_of(x->map, partition) != owner_of(live->map, partition)) break;
         if (p->lost || p->epoch == live->map->partitions[partition].epoch) continue;
-        uint8_t count = answering(w, x, partition);
-        CHECK(w, count < sherd_partition_quorum(p).q && count < sherd_partition_quorum(p).r);
+        CHECK(w, answering(w, x, partition, false) < sherd_partition_quorum(p).q);
+        CHECK(w, answering(w, x, partition, true) < sherd_partition_quorum(p).r);
     }
 }
 
@@ -376,7 +392,7 @@ static void note_writes(const struct world *w, struct published *x, uint16_t par
 {
     const struct sherd_partition *p = sherd_map_partition(x->map, partition);
 
-    if (!p->lost && answering(w, x, partition) >= sherd_partition_quorum(p).q)
+    if (!p->lost && answering(w, x, partition, false) >= sherd_partition_quorum(p).q)
         back_to(x, p->epoch)->is_written[partition] = true;
 }
 
@@ -484,6 +500,7 @@ static void step(struct world *w, bool calm)
     if (!calm && w->code->is_rough && w->map_count > 0) rough_weather(w);
     for (uint16_t i = 0; i < w->code->nodes; i++)
         node_turn(w, i, calm);
+    renew_leases(w);
     keeper_turn(w);
     for (uint16_t i = 0; w->map_count > 0 && i < WATCHED_ALL; i++)
         check_partition(w, i);

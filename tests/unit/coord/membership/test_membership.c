@@ -281,7 +281,7 @@ static const char *run_verb(struct world *w, const char *at)
     case 'b': n->silent = n->is_starting = n->is_full = n->refuses = false; break;
     case 'p': n->pressed_tiers ^= 1U << SHERD_TIER_DISK; break;
     case 'q': n->pressed_tiers ^= 1U << SHERD_TIER_MEMORY; break;
-    case 'V': w->m.config.cache_after_ms = 0; break;
+    case 'V': w->m.config.needed_after_ms = 0; break;
     case 's': seal(w, id); break;
     case 'S': seal_all(w); break;
     case 'r': at = set_bits(n->rebuilt, at); break;
@@ -295,6 +295,7 @@ static const char *run_verb(struct world *w, const char *at)
     case 'M': w->map->namespaces.list[0].tier = SHERD_TIER_MEMORY; break;
     case 'H': w->audits_hang = !w->audits_hang; break;
     case 'C': w->map->namespaces.list[0].kind = SHERD_CACHE; break;
+    case 'N': w->map->namespaces.list[0].min_shards = (uint8_t)(*at++ - '0'); break;
     case 'A': sherd_membership_accept_loss(&w->m); break;
     case 'K': restart_keeper(w); break;
     case 'P': expect(w, SHERD_MEMBERSHIP_PUBLISH, at - 1); break;
@@ -324,7 +325,7 @@ static void world_init(struct world *w, const struct row *row)
 {
     struct sherd_membership_config config = {.vacate_after_ms = VACATE_MS,
                                              .move_after_ms = 20 * VACATE_MS,
-                                             .cache_after_ms = 3000,
+                                             .needed_after_ms = 3000,
                                              .init = true,
                                              .cluster = CLUSTER};
 

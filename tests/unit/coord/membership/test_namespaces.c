@@ -437,14 +437,14 @@ static void a_cache_is_guarded_while_it_may_have_a_journal(void **)
         enum sherd_write_mode mode;
         uint8_t min_shards;
     } steps[] = {
-        {"http://a", SHERD_WRITE_THROUGH, 4},
-        {"http://a", SHERD_WRITE_BEHIND,  5},
-        {"http://a", SHERD_WRITE_THROUGH, 5},
-        {"http://b", SHERD_WRITE_THROUGH, 4},
-        {"http://b", SHERD_WRITE_BEHIND,  5},
+        {"http://a", SHERD_WRITE_THROUGH, 1},
+        {"http://a", SHERD_WRITE_BEHIND,  2},
+        {"http://a", SHERD_WRITE_THROUGH, 2},
+        {"http://b", SHERD_WRITE_THROUGH, 1},
+        {"http://b", SHERD_WRITE_BEHIND,  2},
     };
     const struct sherd_namespace_change cache = {
-        .action = SHERD_NAMESPACE_CREATE, .ns = {.name = "c", .k = 4, .m = 2, .kind = SHERD_CACHE}
+        .action = SHERD_NAMESPACE_CREATE, .ns = {.name = "c", .k = 1, .m = 2, .kind = SHERD_CACHE}
     };
 
     assert_int_equal(sherd_membership_change(&w.m, &cache, w.now_ms), SHERD_REASON_NONE);

@@ -46,7 +46,7 @@ static struct row {
      FROZEN "+900 - +100 P =c S kb r +900 - +100 P =f S +1000 P S r +1900 - +100 P =f"},
     {"a copy counts only for its own freeze", 4, 2,
      FROZEN "+1000 P =c c sa r sb r +1000 P =f c sa sc sd - sb - c P =h"},
-    {"the target's seal does not end the old epoch", 1, 2, FROZEN "c P =h sb sc - sa L"},
+    {"the target's seal does not end the old epoch", 1, 2, FROZEN "c P =h sb sc +500 - sa L"},
     {"a hand-over waits for an absent holder, and is thawed", 4, 2, FROZEN "xc +1100 c P =c"},
     {"a restart of the keeper loses nothing", 4, 2, FROZEN "K - c P =h K S L"},
     {"a restart of a node keeps the move", 4, 2, COPYING "xc xb +20000 - =c bc bb r P =f"},
@@ -62,7 +62,7 @@ static struct row {
     {"... and none begins", 4, 2, "Z da P S +5000 - =n"},
     {"a draining node is waited for only briefly", 4, 2, "Z da P S xa +2900 - +100 P"},
     {"a takeover ends a move", 4, 2, FROZEN "c T S P =n S ?a eb"},
-    {"a takeover waits for the old holder", 1, 2, FROZEN "c P sb sd wc xa T sb sc sd - ba sa P =h S L"},
+    {"a takeover waits for the old holder", 1, 2, FROZEN "c P sb sd wc xa T sb sc sd - ba sa P =h S +500 L"},
     /* clang-format on */
 };
 

@@ -56,10 +56,14 @@ static const char *parse_entry(const char *at, struct sherd_entry *e)
     };
     e->version = e->ballot;
     e->meta.size = 1;
+    e->meta.checksum = digit;
     for (; *at && *at != ',' && *at != ' '; at++) {
         if (*at == 'c') e->committed = true;
         if (*at == 't') e->meta.flags = SHERD_META_TOMBSTONE;
-        if (*at == 'l') e->meta.flags = SHERD_META_LOST;
+        if (*at == 'l' || *at == 'k') e->meta.flags = SHERD_META_LOST;
+        if (*at == 'l' || *at == 'k') e->meta.checksum = *at == 'k' ? 5 : 0;
+        if (*at == 'o') e->meta.k = 1;
+        if (*at == 'o') e->meta.left_out = 2;
         if (*at == 'g') e->meta.flags = SHERD_META_LARGE;
         if (*at == 'p') is_provisional = true;
         if (*at == 'x' || *at == 's') e->has_shard = false;
@@ -111,7 +115,7 @@ static void step(struct sherd_event event)
 static uint16_t round_of(char letter)
 {
     bool to_prepare = strchr("NVFUSKDHYQZC#", letter) ||
-                      (letter == 'A' && script.op.writer.state < SHERD_WRITER_COMMITTING);
+                      (letter == 'A' && script.op.writer.state < SHERD_WRITER_ABORTING);
     bool writes =
         script.op.phase == SHERD_PHASE_WRITING || script.op.phase == SHERD_PHASE_PROPOSING;
 

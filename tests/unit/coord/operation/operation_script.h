@@ -1,5 +1,5 @@
 /* clang-format off */
-/* operation_script.h - one operation over 1+2 (q 2, r 2, f 3), told what happens by short words, and
+/* operation_script.h - one operation over 1+2 (q 3, r 2, f 3), told what happens by short words, and
  * what it asks for then, as short.
  *
  * Events, separated by spaces; digits are the slots, in the order in which they answer:
@@ -26,7 +26,7 @@
  *   O2 only in epoch 2                         G  nodes may have forgotten what was as old as this
  *   I  ... all of its epoch                    p  one attempt, at clock 7, after a PROMISE
  *   J  what became of a transaction: c committed, a aborted, o neither yet, l lost
- *   W  a FINISH that gives way                 j  the code is 2+1 (q 3, r 2)
+ *   W  a FINISH that gives way                 j  the code is 2+1 (q 2, r 2, f 3)
  *   i1 the node of slot 1 straggles: it is behind, and no longer within reach
  *   $  a FINISH that a client has asked for
  *   @  recalled, with the proposals after =    &  ... but the node may have forgotten some
@@ -36,8 +36,9 @@
  *
  * Held: - nothing; 5 prepared, 5c committed, 5t a tombstone, 5l the marker of a loss, 5g a large
  * value, 5p provisional, 5x without an intact shard, 5s without since it was shed, 5e expired,
- * 5xd as it came damaged,
- * 5f about to; by commas. A digit is the clock of ballot and version; 9 is the own attempt, 8 its
+ * 5xd as it came damaged, 5o dense: a whole copy, and slot 1 was left out,
+ * 5k the marker of the loss of version 5, 5f about to expire;
+ * by commas. A digit is the clock of ballot and version; 9 is the own attempt, 8 its
  * own proposal.
  *
  * Effects; a group for each event, - for none:

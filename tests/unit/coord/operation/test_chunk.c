@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 
 static void a_key_says_what_it_is_of(void **state)
 {

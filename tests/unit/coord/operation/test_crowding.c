@@ -28,7 +28,6 @@ enum {
     LATE_MAX = 64,
     WALL_MS = 1000000,
     PATIENCE_US = 5000000,
-    RUNS_PER_BLOCKED_MIN = 1000,
 };
 
 /* In percent. */
@@ -193,12 +192,11 @@ static bool judge(void)
     bool writes = w.op.goal == SHERD_GOAL_SET || w.op.goal == SHERD_GOAL_UPDATE;
     enum sherd_outcome outcome = w.op.answered ? w.op.outcome : SHERD_UNCERTAIN;
 
-    if (outcome == SHERD_LOST && w.partition->learners == 0)
-        fail_msg("seed %u: the key is called lost, and nothing was", w.seed);
+    if (outcome == SHERD_LOST) fail_msg("seed %u: the key is called lost", w.seed);
     if (writes && outcome == SHERD_OK) it_stands(w.writes, w.op.version);
     if (writes && outcome != SHERD_OK && outcome != SHERD_UNCERTAIN) w.version_of[w.writes] = never;
     if (w.op.goal != SHERD_GOAL_GET) return outcome == SHERD_OK;
-    if (outcome != SHERD_OK && outcome != SHERD_NOT_FOUND && outcome != SHERD_LOST) return false;
+    if (outcome != SHERD_OK && outcome != SHERD_NOT_FOUND) return false;
     it_stands(w.op.found.checksum, w.op.version);
     return true;
 }
@@ -255,7 +253,7 @@ static void open_epoch(uint32_t voters)
 static void lose_state(void)
 {
     const struct sherd_partition *p = w.partition;
-    uint8_t least = sherd_quorum_of(sherd_partition_slots(p), p->k).r;
+    uint8_t least = sherd_quorum_of(sherd_partition_slots(p), p->k, p->m).r;
     uint8_t voters = sherd_slots_count(p->voters), stay;
 
     if (voters == least) return;
@@ -288,24 +286,18 @@ static void begin(unsigned seed, uint8_t k, uint8_t m)
     w.weather = calm;
 }
 
-static bool is_a_voter_full(void)
-{
-    for (uint32_t rest = w.partition->voters; rest != 0; rest &= rest - 1)
-        if (w.records[sherd_slots_first(rest)].count == SHERD_ENTRIES_MAX) return true;
-    return false;
-}
-
-/* False: it met the limit that PROTOCOL 10 leaves open. */
-static bool comes_to_rest(void)
+static void come_to_rest(void)
 {
     w.weather = calm;
-    if (!call(SHERD_GOAL_GET)) {
-        if (w.partition->learners != 0 && is_a_voter_full()) return false;
-        fail_msg("seed %u: after the calm it cannot be read", w.seed);
-    }
-    if (!call(SHERD_GOAL_REPAIR)) fail_msg("seed %u: after the calm a repair fails", w.seed);
+    if (!call(SHERD_GOAL_GET)) fail_msg("seed %u: after the calm it cannot be read", w.seed);
+    
+    bool is_repaired = call(SHERD_GOAL_REPAIR);
+
+    /* If it took whole copies to clear the records, the next repair recodes them. */
+    if (w.op.outcome == SHERD_FULL && (w.op.found.flags & SHERD_META_WHOLE))
+        is_repaired = call(SHERD_GOAL_REPAIR);
+    if (!is_repaired) fail_msg("seed %u: after the calm a repair fails", w.seed);
     if (!call(SHERD_GOAL_SET)) fail_msg("seed %u: after the calm it cannot be written", w.seed);
-    return true;
 }
 
 static const struct code {
@@ -322,23 +314,24 @@ static const struct code {
     {"20+12", 20, 12, 50},
 };
 
+static void run_seed(unsigned seed, uint8_t k, uint8_t m)
+{
+    begin(seed, k, m);
+    if (happens(50)) assert_true(call(SHERD_GOAL_SET));
+    for (unsigned i = 0; i < STORMS; i++) {
+        if (happens(20)) lose_state();
+        storm();
+    }
+    come_to_rest();
+}
+
 static void run_code(void **state)
 {
     const struct code *code = *state;
-    unsigned runs = (seeds + code->cost - 1) / code->cost, blocked = 0;
+    unsigned runs = (seeds + code->cost - 1) / code->cost;
 
-    for (unsigned seed = first_seed; seed - first_seed < runs; seed++) {
-        begin(seed, code->k, code->m);
-        if (happens(50)) assert_true(call(SHERD_GOAL_SET));
-        for (unsigned i = 0; i < STORMS; i++) {
-            if (happens(20)) lose_state();
-            storm();
-        }
-        if (comes_to_rest()) continue;
-        print_message("seed %u: a full voter blocks the key\n", seed);
-        blocked++;
-    }
-    assert_in_range(blocked, 0, runs / RUNS_PER_BLOCKED_MIN);
+    for (unsigned seed = first_seed; seed - first_seed < runs; seed++)
+        run_seed(seed, code->k, code->m);
 }
 
 int main(int argc, char **argv)

@@ -1,7 +1,8 @@
 /* What a watcher makes of what nodes say, as a table. One word for each: the slot, and the entries
  * that it dropped undecided, with the one that stands as the last: "1:5,7" slot 1 dropped ballot 5
- * for 7. After a ballot: e conditional, p provisional, r a RUN, and a digit: its version is that
- * one. Told, after all words: the versions, then . for nothing waits, W wait, D doubt. */
+ * for 7. After a ballot: e conditional, p provisional, w WHOLE, l LENIENT, d without slots 4 and 5,
+ * and a digit: its version is that one. Told, after all words: the versions, then . for nothing
+ * waits, W wait, D doubt. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,24 +23,28 @@ static const struct row {
     uint32_t told; /* slots that have told everything */
     const char *said, *expected;
 } rows[] = {
-    {"n - q + 1 say so",                     6, 4, 63, "0:5 1:5",                 "5."  },
-    {"one is not enough",                    6, 4, 63, "0:5",                     "W"   },
-    {"... nor the same twice",               6, 4, 63, "0:5 0:5",                 "W"   },
-    {"who had to begin anew does not count", 6, 4, 61, "0:5 1:5",                 "W"   },
-    {"what comes late is known",             6, 4, 63, "0:5 1:5 2:5 3:5",         "5."  },
-    {"one after the other",                  6, 4, 63, "0:5 1:5 0:7 1:7",         "57." },
-    {"the later one first",                  6, 4, 63, "0:7 1:5 1:7",             "57." },
-    {"dropped, but committed elsewhere",     6, 4, 63, "0:5,7 1:5 1:7",           "57." },
-    {"never committed, on q: complete",      6, 4, 63, "0:5,7 1:5,7 2:5,7 3:5,7 4:5,7", "57."},
-    {"... as far as is known it may be",     6, 4, 63, "0:5,7 1:5,7",             "D"   },
-    {"... it never was",                     6, 4, 63, "0:5,7 1:7 2:7",           "7."  },
+    {"n - q + 1 say so",                     6, 4, 63, "0:5 1:5 2:5",                       "5."},
+    {"two are not enough",                   6, 4, 63, "0:5 1:5",                           "W"},
+    {"... nor the same twice",               6, 4, 63, "0:5 1:5 0:5",                       "W"},
+    {"who had to begin anew does not count", 6, 4, 61, "0:5 1:5 2:5",                       "W"},
+    {"what comes late is known",             6, 4, 63, "0:5 1:5 2:5 3:5",                   "5."},
+    {"one after the other",                  6, 4, 63, "0:5 1:5 2:5 0:7 1:7 2:7",           "57."},
+    {"the later one first",                  6, 4, 63, "0:7 1:5 2:5 1:7 2:7",               "57."},
+    {"dropped, but committed elsewhere",     6, 4, 63, "0:5,7 1:5 2:5,7 1:7",               "57."},
+    {"never committed, on all: complete",    6, 4, 63, "0:5,7 1:5,7 2:5,7 3:5,7 4:5,7 5:5,7", "57."},
+    {"... as far as is known it may be",     6, 4, 63, "0:5,7 1:5,7 2:5,7 3:5,7 4:5,7",     "D"},
+    {"... it never was",                     6, 4, 63, "0:5,7 1:5,7 2:7",                   "7."},
+    {"dense: its members complete it",       6, 4, 63, "0:5d,7 1:5d,7 2:5d,7 3:5d,7",       "57."},
+    {"... and the others prove nothing",     6, 4, 63, "0:5d,7 4:7 5:7",                    "D"},
+    {"lenient: five complete it",            6, 4, 63, "0:5l,7 1:5l,7 2:5l,7 3:5l,7 4:5l,7", "57."},
+    {"... and one proves nothing",           6, 4, 63, "0:5l,7 1:5l,7 2:7",                 "D"},
     {"1+2: a conditional one needs all",     3, 1,  7, "0:5e,7 1:5e,7 2:7",       "7."  },
     {"1+2: ... and had them",                3, 1,  7, "0:5e,7 1:5e,7 2:5e,7",    "57." },
     {"a transaction's is committed, or not", 3, 1,  7, "0:5p,7 1:5p,7 2:5p,7",    "7."  },
     {"... somebody would know",              3, 1,  7, "0:5p,7 1:5p,7",           "D"   },
-    {"the same version under two ballots",   6, 4, 63, "0:5 1:5 0:85 1:85",       "5."  },
+    {"the same version under two ballots",   6, 4, 63, "0:5 1:5 2:5 0:85 1:85 2:85",       "5."  },
     {"finished: told once",                  6, 4, 63, "0:5,85 1:85 2:85",        "5."  },
-    {"a run may stand for others",           6, 4, 63, "0:5,8r5,9 1:9 2:9 3:9",   "D"   },
+    {"WHOLE may stand for others",           6, 4, 63, "0:5,8w5,9 1:9 2:9 3:9",   "D"   },
 };
 /* clang-format on */
 
@@ -58,7 +63,9 @@ static struct sherd_entry read_entry(const char **at)
         }
         if (**at == 'e') e.meta.flags |= SHERD_META_CONDITIONAL;
         if (**at == 'p') e.meta.flags |= SHERD_META_PROVISIONAL;
-        if (**at == 'r') e.meta.flags |= SHERD_META_RUN;
+        if (**at == 'w') e.meta.flags |= SHERD_META_WHOLE;
+        if (**at == 'l') e.meta.flags |= SHERD_META_LENIENT;
+        if (**at == 'd') e.meta.left_out = 0x30;
         ++*at;
     }
     return e;

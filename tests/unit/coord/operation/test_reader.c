@@ -1,6 +1,7 @@
 /* One round of READs, as a table: what the slots answer, whom it asks, and how it ends.
  *   events: one word each. Digits are slots; after = what they hold: - nothing, 5 prepared,
- *     5c committed, with x without an intact shard, with m metadata only, by commas
+ *     5c committed, with x without an intact shard, with m metadata only, with d
+ *           dense (two data shards), by commas
  *     R answer   S STALE of a newer epoch   L STALE of the same   N nack   F nack, full   g gone
  *     D as R, and a shard was damaged on its way
  *     t its timer is due   e its timer, too early   h ten, i four milliseconds later
@@ -63,18 +64,21 @@ static const struct row {
     {"a reply without room: once more",   4, 6, VALUE, 63, "F0 R123=5c F0 R0=5c", "0123 0 - 0 -", "complete 5"},
     {"... which is only late, too",       1, 3, VALUE | BEHIND(7), 7, "F0 t z R01=5c", "0~1 0 2 - -", "complete 5"},
     {"who was not asked is not heard",    4, 6, VALUE, 63, "R012=5c R5=5c", "0123 - -", "running"},
-    {"who was not asked may go",          1, 3, VALUE, 7,  "g2 R0=5 R1=- R1=-", "0~1 - - 2 -", "running"},
+    {"who was not asked may go",          1, 3, VALUE, 7,  "g2 R0=5 R1=5 R1=5", "0~1 - - 2 -", "running"},
     {"what comes after is ignored",       4, 6, VALUE, 63, "R0123=5c R0=6c S1", "0123 - - -", "complete 5"},
     {"... a lost connection and the time, too", 4, 6, VALUE, 63, "S0 g1 t", "0123 - - -", "stale"},
     {"a timer too early is none",         4, 6, VALUE, 63, "e", "0123 -", "running"},
-    {"possible: the silent have 10 ms",   1, 3, VALUE, 7,  "t t R0=5 R1=- h", "0~1 2 - - - -", "possible 5"},
+    {"possible: the silent have 10 ms",   1, 3, VALUE, 7,  "t t R0=5 R1=5 h", "0~1 2 - - - -", "possible 5"},
     {"all: the silent are not awaited for ever", 1, 3, VALUE | ALL, 7, "R0=5c w R1=5c", "0~12 - - -", "complete 5"},
     {"a newer epoch ends it",             4, 6, VALUE, 63, "S0", "0123 -", "stale"},
     {"a refusal of this one does not",    4, 6, VALUE, 63, "L0 R12345=5c", "0123 45 -", "complete 5"},
-    {"in doubt, everybody is asked",      1, 3, VALUE, 7,  "R0=5 R1=- R2=5", "0~1 - 2 -", "complete 5"},
-    {"... and has as long as the first",  1, 3, VALUE, 7,  "i R0=5 R1=- i", "0~1 - - 2 -", "running"},
-    {"possible, and nobody is left",      1, 3, VALUE, 7,  "R0=5 R1=- g2", "0~1 - 2 -", "possible 5"},
-    {"possible, and one stays silent",    1, 3, VALUE, 7,  "R0=5 R1=- t", "0~1 - 2 -", "possible 5"},
+    {"in doubt, everybody is asked",      1, 3, VALUE, 7,  "R0=5 R1=5 R2=5", "0~1 - 2 -", "complete 5"},
+    {"... not if a member lacks it",        1, 3, VALUE, 7,  "R0=5 R1=-", "0~1 - -", "complete 0"},
+    {"dense: two shards are enough",        4, 6, VALUE, 63, "R01=5cd R23=3c", "0123 - -", "complete 5"},
+    {"... but one is not",                  4, 6, VALUE, 63, "R0=5cd R123=3c R4=5cd", "0123 - 45 -", "complete 5"},
+    {"... and has as long as the first",  1, 3, VALUE, 7,  "i R0=5 R1=5 i", "0~1 - - 2 -", "running"},
+    {"possible, and nobody is left",      1, 3, VALUE, 7,  "R0=5 R1=5 g2", "0~1 - 2 -", "possible 5"},
+    {"possible, and one stays silent",    1, 3, VALUE, 7,  "R0=5 R1=5 t", "0~1 - 2 -", "possible 5"},
     {"too few answer: read again",        1, 3, VALUE, 7,  "R0=5 g12", "0~1 - 2", "again"},
     {"nobody answers: read again",        1, 3, VALUE, 7,  "t z", "0~1 2 -", "again"},
     {"... not if it is only late",        1, 3, VALUE | BEHIND(7), 7, "t z z R01=5c", "0~1 2 - - -", "complete 5"},
@@ -92,7 +96,7 @@ static const struct row {
     {"all: still waiting",                1, 3, VALUE | ALL, 7, "R01=5c", "0~12 -", "running"},
     {"all: but the gone",                 1, 3, VALUE | ALL, 7, "R01=5c g2", "0~12 - -", "complete 5"},
     {"all: and the late",                 1, 3, VALUE | ALL | LATE(4), 3, "R01=5c", "0~12 -", "complete 5"},
-    {"in doubt, the late are not asked",  1, 3, VALUE | LATE(4), 3, "R0=5 R1=-", "0~1 - -", "possible 5"},
+    {"in doubt, the late are not asked",  1, 3, VALUE | LATE(4), 3, "R0=5 R1=5", "0~1 - -", "possible 5"},
     {"... unless the quorum needs them",  1, 3, VALUE | LATE(4), 3, "g0 R1=5c R2=5c", "0~1 2 - -", "complete 5"},
     {"... as when the third is down",     1, 3, VALUE | LATE(1), 2, "R1=5c R0=5cm", "1~0 - -", "complete 5"},
     {"... or nobody else has the shard",  1, 3, VALUE | LATE(4), 3, "R01=5cx n R01=5cx n R01=5cx z R2=5c", "0~1 - 0~1 - 0~1 2 - -", "complete 5"},
@@ -141,6 +145,7 @@ static const char *parse_entry(const char *word, struct sherd_entry *e)
         if (*word == 'c') e->committed = true;
         if (*word == 'x') e->has_shard = false;
         if (*word == 'm') e->shard.data = NULL;
+        if (*word == 'd') e->meta.k = 2;
     }
     return *word == ',' ? word + 1 : word;
 }
@@ -196,7 +201,7 @@ static const char *verdict(void)
 static void start(const struct row *row, uint32_t hedge_us)
 {
     partition = (struct sherd_partition){
-        .k = row->k, .epoch = 1, .voters = sherd_slots_below(row->n), .open_count = 1};
+        .k = row->k, .m = (uint8_t)(row->n - row->k), .epoch = 1, .voters = sherd_slots_below(row->n), .open_count = 1};
     partition.open[0] = (struct sherd_epoch){.epoch = 1, .voters = partition.voters};
     env = (struct sherd_env){.reachable = row->reachable,
                              .slow = row->flags >> 8 & 255,

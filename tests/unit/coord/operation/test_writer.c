@@ -20,64 +20,73 @@
 
 enum { ABORT_AT_US = 3750000, STRAGGLER_US = 20000 };
 
+enum kind { PLAIN, CONDITIONAL, LENIENT, DENSE /* 2+2 on the first four slots */ };
+
 /* clang-format off */
 static const struct row {
     const char *name;
     uint8_t n, k;
-    bool conditional;
+    enum kind kind;
     const char *answers, *effects;
     const char *verdict;
     uint8_t reason;
 } rows[] = {
-    {"all ACK: COMMIT once",               6, 4, false, "AAAAAA",     "p......c",   "complete", 0},
-    {"q is complete, the rest is awaited", 6, 4, false, "AAAAA",      "p.....",     "running",  0},
-    {"a straggler is not awaited for ever", 6, 4, false, "AAAAAT",    "p......c",   "complete", 0},
-    {"one NACK is harmless",               6, 4, false, "NAAAAA",     "p......c",   "complete", 0},
-    {"a lost connection is harmless",      6, 4, false, "GAAAAA",     "p......c",   "complete", 0},
-    {"n-q+1 NACKs abort, not yet dead",    6, 4, false, "NN",         "p..a",       "running",  0},
-    {"fewer than k holders is dead",       6, 4, false, "NNN",        "p..a.",      "running",  0},
-    {"... and ABORTED adds to the NACKs",  6, 4, false, "NN--B",      "p..a.",      "dead",     0},
-    {"STALE to the PREPARE is dead",       6, 4, false, "SS--B",      "p..a.",      "dead",     0},
-    {"never sent is dead",                 6, 4, false, "UU--B",      "p..a.",      "dead",     0},
-    {"a lost connection proves nothing",   6, 4, false, "GG--B",      "p..a.",      "running",  0},
-    {"... three ABORTED do",               6, 4, false, "GG--BBB",    "p..a...",    "dead",     0},
-    {"STALE to the ABORT proves nothing",  6, 4, false, "NN--SSSS",   "p..a....",   "running",  0},
-    {"exposed: somebody may finish it",    6, 4, false, "NN--X",      "p..a.",      "exposed",  0},
-    {"no proof: a Finish must tell",       6, 4, false, "NN--T",      "p..a.",      "exposed",  0},
-    {"all refuse at once: dead",           3, 1, false, "NNN",        "p..a.",      "running",  0},
-    {"2q-n is not few enough (2+1)",       3, 2, false, "N-B",        "p.a.",       "dead",     0},
-    {"... one NACK of three is not dead",  3, 2, false, "N",          "p.a",        "running",  0},
-    {"late ACKs abort",                    6, 4, false, "AAAAD",      "p.....a",    "running",  0},
-    {"... but not after a second",         6, 4, false, "AAAAM",      "p.....",     "running",  0},
-    {"... unless one is full",             6, 4, false, "AAFAAM",     "p......a",   "running",  0},
-    {"... and k hold it",                  6, 4, false, "AAFAM",      "p.....",     "running",  0},
-    {"... or one has a higher ballot",     6, 4, false, "AANAAM",     "p......a",   "running",  0},
-    {"... or a newer map",                 6, 4, false, "AASAAM",     "p......a",   "running",  0},
-    {"... not if one is only behind",      6, 4, false, "AAsAAM",     "p......",    "running",  0},
-    {"... or has a wrong clock",           6, 4, false, "AAKAAM",     "p......",    "running",  0},
-    {"what comes after is ignored",        3, 2, false, "AAANNN",     "p...c...",   "complete", 0},
-    {"a conditional one needs f: all of 1+2", 3, 1, true, "AA",       "p..",        "running",  0},
-    {"... and waits for the COMMIT",       3, 1, true,  "AAA",        "p...c",      "running",  0},
-    {"... until q have it",                3, 1, true,  "AAAAA",      "p...c..",    "complete", 0},
-    {"4+2 does not wait for it",           6, 4, true,  "AAAAAA",     "p......c",   "complete", 0},
-    {"FULL of more than n-q is final",     6, 4, false, "FF--B",      "p..a.",      "dead", SHERD_REASON_FULL},
-    {"... of one is not",                  6, 4, false, "NF--B",      "p..a.",      "dead", SHERD_REASON_BALLOT},
-    {"CLOCK of more than n-q is final",    6, 4, false, "KK--B",      "p..a.",      "dead", SHERD_REASON_CLOCK},
-    {"... of one is not",                  6, 4, false, "NK--B",      "p..a.",      "dead", SHERD_REASON_BALLOT},
-    {"DAMAGED of more than n-q is the reason", 6, 4, false, "CC--B",  "p..a.",      "dead", SHERD_REASON_DAMAGED},
-    {"... of one hides no other",          6, 4, false, "CN--B",      "p..a.",      "dead", SHERD_REASON_BALLOT},
-    {"nobody was sent it: dead at once",   6, 4, false, "W",          "p.",         "dead",     0},
-    {"a late NACK to the PREPARE is proof", 6, 4, false, "NNn",       "p..a.",      "dead",     0},
-    {"what is dead stays dead",            6, 4, false, "NN----X",    "p..a.",      "running",  0},
-    {"never sent, after the ABORT, is none", 6, 4, false, "NNU",      "p..a.",      "running",  0},
-    {"ABORTED without an ABORT says nothing", 6, 4, false, "BB",      "p..",        "running",  0},
-    {"STALE to the ABORT disproves nothing", 6, 4, false, "NN--SB",   "p..a..",     "dead",     0},
-    {"... but ends the waiting",           6, 4, false, "NN--SE",     "p..a..",     "exposed",  0},
-    {"a timer too early is none",          6, 4, false, "AAAAAE",     "p......",    "running",  0},
-    {"a STALE to the COMMIT is no answer", 3, 1, true,  "AAASSA",     "p...c...",   "running",  0},
-    {"... who is not reachable is not awaited", 3, 1, true, "AAALLA", "p...c...",   "complete", 0},
-    {"... and nobody for ever",            3, 1, true,  "AAAT",       "p...c.",     "complete", 0},
-    {"one slot's NACKs count once",        6, 4, false, "N-----N-----N", "p...",    "running",  0},
+    {"all ACK: COMMIT once",                    6, 4, PLAIN,       "AAAAAA",    "p......c",  "complete", 0},
+    {"every member is awaited",                 6, 4, PLAIN,       "AAAAA",     "p.....",    "running",  0},
+    {"a straggler is not awaited for ever",     6, 4, PLAIN,       "AAAAM",     "p.....a",   "running",  0},
+    {"... unless it is needed",                 6, 4, PLAIN,       "AAAM",      "p....",     "running",  0},
+    {"... as each is at 1+2",                   3, 1, PLAIN,       "AAM",       "p...",      "running",  0},
+    {"late ACKs abort",                         6, 4, PLAIN,       "AAAD",      "p....a",    "running",  0},
+    {"a timer too early is none",               6, 4, PLAIN,       "AAAAAE",    "p......",   "running",  0},
+    {"a rival at one member aborts",            6, 4, PLAIN,       "N",         "p.a",       "running",  0},
+    {"... and so does a newer map",             6, 4, PLAIN,       "S",         "p.a",       "running",  0},
+    {"after a lost connection all are heard",   6, 4, PLAIN,       "GAAAAA",    "p......a",  "running",  0},
+    {"... and after one that is only behind",   6, 4, PLAIN,       "sAAAAA",    "p......a",  "running",  0},
+    {"... but not stragglers",                  6, 4, PLAIN,       "FAAAM",     "p.....a",   "running",  0},
+    {"k holders are not dead",                  6, 4, PLAIN,       "NB",        "p.a.",      "running",  0},
+    {"... fewer are",                           6, 4, PLAIN,       "NBB",       "p.a..",     "dead",     0},
+    {"a NACK to the ABORT proves nothing",      6, 4, PLAIN,       "NNN",       "p.a..",     "running",  0},
+    {"a late NACK to the PREPARE is proof",     6, 4, PLAIN,       "Nnn",       "p.a..",     "dead",     0},
+    {"STALE to the PREPARE is dead",            6, 4, PLAIN,       "sss",       "p...a",     "dead",     0},
+    {"never sent is dead",                      6, 4, PLAIN,       "UUU",       "p...a",     "dead",     0},
+    {"a lost connection proves nothing",        6, 4, PLAIN,       "GGG",       "p...a",     "running",  0},
+    {"... three ABORTED do",                    6, 4, PLAIN,       "GGGBBB",    "p...a...",  "dead",     0},
+    {"STALE to the ABORT proves nothing",       6, 4, PLAIN,       "NSSSSS",    "p.a.....",  "running",  0},
+    {"... and disproves nothing",               6, 4, PLAIN,       "NSBB",      "p.a...",    "dead",     0},
+    {"... but ends the waiting",                6, 4, PLAIN,       "AAAAANSSSSSE", "p......a......", "exposed", 0},
+    {"... not for answers to the PREPARE",      6, 4, PLAIN,       "NSSSSSE",   "p.a......", "running",  0},
+    {"... only when the others have answered",  6, 4, PLAIN,       "NSE",       "p.a..",     "running",  0},
+    {"... or are out of reach",                 6, 4, PLAIN,       "AAAAANLLLLSE", "p......a......", "exposed",  0},
+    {"exposed: somebody may finish it",         6, 4, PLAIN,       "NX",        "p.a.",      "exposed",  0},
+    {"no proof: a Finish must tell",            6, 4, PLAIN,       "NT",        "p.a.",      "exposed",  0},
+    {"1+2: one copy is not dead",               3, 1, PLAIN,       "Nn",        "p.a.",      "running",  0},
+    {"... none is",                             3, 1, PLAIN,       "Nnn",       "p.a..",     "dead",     0},
+    {"2+1: one shard is dead",                  3, 2, PLAIN,       "N-B",       "p.a.",      "dead",     0},
+    {"... two are not",                         3, 2, PLAIN,       "N",         "p.a",       "running",  0},
+    {"what comes after is ignored",             3, 2, PLAIN,       "AAANNN",    "p...c...",  "complete", 0},
+    {"FULL of two is final",                    6, 4, PLAIN,       "FFB",       "p..a.",     "dead",     SHERD_REASON_FULL},
+    {"... of one is not",                       6, 4, PLAIN,       "FNB",       "p..a.",     "dead",     SHERD_REASON_BALLOT},
+    {"... except at 1+2",                       3, 1, PLAIN,       "FBB",       "p.a..",     "dead",     SHERD_REASON_FULL},
+    {"CLOCK of more than n-q is final",         6, 4, PLAIN,       "KKK",       "p...a",     "dead",     SHERD_REASON_CLOCK},
+    {"... of fewer is not",                     6, 4, PLAIN,       "KKN",       "p...a",     "dead",     SHERD_REASON_BALLOT},
+    {"DAMAGED of more than n-q is the reason",  6, 4, PLAIN,       "CCC",       "p...a",     "dead",     SHERD_REASON_DAMAGED},
+    {"... of fewer hides no other",             6, 4, PLAIN,       "CCN",       "p...a",     "dead",     SHERD_REASON_BALLOT},
+    {"nobody was sent it: dead at once",        6, 4, PLAIN,       "W",         "p.",        "dead",     0},
+    {"what is dead stays dead",                 6, 4, PLAIN,       "N-----X",   "p.a.",      "running",  0},
+    {"never sent, after the ABORT, is none",    6, 4, PLAIN,       "NUU",       "p.a..",     "running",  0},
+    {"ABORTED without an ABORT says nothing",   6, 4, PLAIN,       "BBB",       "p...",      "running",  0},
+    {"one slot's refusals count once",          6, 4, PLAIN,       "K-----K-----K", "p...",      "running",  0},
+    {"conditional: the COMMIT is not awaited",  3, 1, CONDITIONAL, "AAA",       "p...c",     "complete", 0},
+    {"dense: its members complete it",          6, 4, DENSE,       "AAAA",      "p....c",    "complete", 0},
+    {"... and none can be spared",              6, 4, DENSE,       "AAAM",      "p....",     "running",  0},
+    {"... two shards are not dead",             6, 4, DENSE,       "NB",        "p.a.",      "running",  0},
+    {"... one is",                              6, 4, DENSE,       "NBB",       "p.a..",     "dead",     0},
+    {"lenient: the last one is awaited",        6, 4, LENIENT,     "AAAAA",     "p.....",    "running",  0},
+    {"... but not for ever",                    6, 4, LENIENT,     "AAAAAT",    "p......c",  "complete", 0},
+    {"... one NACK is harmless",                6, 4, LENIENT,     "NAAAAA",    "p......c",  "complete", 0},
+    {"... so is a lost connection",             6, 4, LENIENT,     "GAAAAA",    "p......c",  "complete", 0},
+    {"... two NACKs abort",                     6, 4, LENIENT,     "NN",        "p..a",      "running",  0},
+    {"... and ABORTED adds to them",            6, 4, LENIENT,     "NNB",       "p..a.",     "dead",     0},
 };
 /* clang-format on */
 
@@ -140,21 +149,39 @@ static char *record(char *trace)
     return trace;
 }
 
+/* The lowest slots vote, and the others learn. */
+static struct sherd_writer writer_of(uint8_t k, uint8_t m, uint8_t voters)
+{
+    struct sherd_quorum quorum = sherd_quorum_of(voters, k, m);
+    uint32_t holders = sherd_slots_below((uint8_t)(k + m));
+
+    env = (struct sherd_env){.now_us = 1, .reachable = holders, .straggler_us = STRAGGLER_US};
+    return (struct sherd_writer){.meta.size = 8,
+                                 .quorum = quorum,
+                                 .least = quorum.q,
+                                 .voters = sherd_slots_below(voters),
+                                 .counted = sherd_slots_below(voters),
+                                 .holders = holders,
+                                 .abort_at_us = ABORT_AT_US};
+}
+
+static void start(struct sherd_writer *w)
+{
+    out.count = 0;
+    sherd_writer_start(w, &env, &out);
+}
+
 static void run_row(void **state)
 {
     static const char *const verdicts[] = {"running", "complete", "dead", "exposed"};
     const struct row *row = *state;
-    struct sherd_writer w = {.conditional = row->conditional,
-                             .quorum = sherd_quorum_of(row->n, row->k),
-                             .voters = sherd_slots_below(row->n),
-                             .holders = sherd_slots_below(row->n),
-                             .abort_at_us = ABORT_AT_US};
+    struct sherd_writer w = writer_of(row->k, (uint8_t)(row->n - row->k), row->n);
     char trace[64] = "", *t = trace;
 
-    env = (struct sherd_env){
-        .now_us = 1, .reachable = sherd_slots_below(row->n), .straggler_us = STRAGGLER_US};
-    out.count = 0;
-    sherd_writer_start(&w, &env, &out);
+    w.conditional = row->kind == CONDITIONAL;
+    if (row->kind == LENIENT) w.meta.flags = SHERD_META_LENIENT;
+    if (row->kind == DENSE) w.meta = (struct sherd_meta){.size = 8, .k = 2, .left_out = 0x30};
+    start(&w);
     t = record(t);
     for (size_t i = 0; row->answers[i]; i++) {
         if (row->answers[i] == '-') continue;
@@ -167,184 +194,132 @@ static void run_row(void **state)
     if (row->reason) assert_int_equal(w.reason, row->reason);
 }
 
-/* A tombstone has no shards, and what may expire none by then: a single copy can still be finished,
- * so k is not the measure. */
-static void is_dead_only_without_a_copy(struct sherd_meta meta)
+/* How many nodes of 4+2 must be known to lack it. */
+static uint8_t refusals_until_dead(struct sherd_meta meta)
 {
-    struct sherd_writer w = {.meta = meta,
-                             .quorum = sherd_quorum_of(6, 4),
-                             .voters = sherd_slots_below(6),
-                             .holders = sherd_slots_below(6),
-                             .abort_at_us = ABORT_AT_US};
+    struct sherd_writer w = writer_of(4, 2, 6);
+    uint8_t slot = 0;
 
-    env = (struct sherd_env){.now_us = 1, .reachable = sherd_slots_below(6)};
-    out.count = 0;
-    sherd_writer_start(&w, &env, &out);
-    feed(&w, 'N', 0);
-    feed(&w, 'N', 1);
-    for (uint8_t slot = 2; slot < 6; slot++) {
-        assert_int_equal(w.verdict, SHERD_WRITER_RUNNING);
-        feed(&w, 'B', slot);
-    }
+    w.meta = meta;
+    start(&w);
+    while (w.verdict == SHERD_WRITER_RUNNING && slot < 6)
+        feed(&w, w.state == SHERD_WRITER_PREPARING ? 'N' : 'B', slot++);
     assert_int_equal(w.verdict, SHERD_WRITER_DEAD);
+    return slot;
 }
 
-static void a_tombstone_is_dead_only_without_a_copy(void **state)
+/* A tombstone has no shards, and what may expire none by then, so k is not the measure. Every read
+ * meets one of q members that lack it. A LENIENT write outlives that. */
+static void what_has_no_bytes_is_dead_when_q_members_lack_it(void **)
 {
-    (void)state;
-    is_dead_only_without_a_copy((struct sherd_meta){.flags = SHERD_META_TOMBSTONE});
+    static const struct sherd_meta metas[] = {{.flags = SHERD_META_TOMBSTONE}, {.size = 8, .expires_ms = 5000}};
+
+    for (size_t i = 0; i < LEN(metas); i++) {
+        struct sherd_meta meta = metas[i];
+
+        assert_int_equal(refusals_until_dead(meta), 4);
+        meta.flags |= SHERD_META_LENIENT;
+        assert_int_equal(refusals_until_dead(meta), 6);
+    }
 }
 
-static void so_is_what_may_expire(void **state)
+static void who_is_left_out_is_sent_nothing(void **)
 {
-    (void)state;
-    is_dead_only_without_a_copy((struct sherd_meta){.size = 8, .expires_ms = 5000});
-}
+    struct sherd_writer w = writer_of(4, 2, 6);
 
-/* 4+2, of which node 0 is late. */
-static struct sherd_writer start_beside_the_late(uint32_t reachable)
-{
-    struct sherd_writer w = {.meta.size = 8,
-                             .quorum = sherd_quorum_of(6, 4),
-                             .voters = sherd_slots_below(6),
-                             .holders = sherd_slots_below(6),
-                             .abort_at_us = ABORT_AT_US};
-
-    env = (struct sherd_env){.now_us = 1, .reachable = reachable, .late = sherd_slot(0)};
-    out.count = 0;
-    sherd_writer_start(&w, &env, &out);
-    return w;
-}
-
-static void who_is_late_is_left_out(void **state)
-{
-    struct sherd_writer w = start_beside_the_late(0x3e);
-
-    (void)state;
+    w.meta.left_out = 1;
+    start(&w);
     assert_int_equal(out.list[0].slots, 0x3e);
+    assert_false(sherd_writer_is_outvoted(&w));
     feed(&w, 'N', 1);
-    assert_int_equal(w.state, SHERD_WRITER_ABORTING);
+    assert_int_equal(out.list[0].slots, 0x3c);
     assert_true(w.outvoted);
 }
 
-static void but_stands_in_when_it_is_back(void **state)
+static void who_is_left_out_keeps_its_refusal(void **)
 {
-    struct sherd_writer w = start_beside_the_late(0x3e);
+    struct sherd_writer w = writer_of(4, 2, 6);
 
-    (void)state;
-    for (uint8_t slot = 2; slot < 6; slot++)
+    start(&w);
+    feed(&w, 's', 0);
+    feed(&w, 's', 1);
+    assert_int_equal(sherd_writer_met_stale(&w), 3);
+    w.meta.left_out = 1;
+    start(&w);
+    assert_int_equal(w.stale, 1);
+    assert_int_equal(sherd_writer_met_stale(&w), 0);
+}
+
+static void stragglers_are_noted_as_silent(void **)
+{
+    struct sherd_writer w = writer_of(4, 2, 6);
+
+    start(&w);
+    for (uint8_t slot = 0; slot < 4; slot++) {
+        assert_false(sherd_writer_awaits_stragglers(&w));
         feed(&w, 'A', slot);
-    for (int look = 0; look < 2; look++) {
-        assert_true(w.due_us < ABORT_AT_US);
-        env.now_us = w.due_us;
-        env.late = sherd_slot((uint8_t)look);
-        out.count = 0;
-        sherd_writer_timer(&w, &env, &out);
-        assert_int_equal(out.count, look);
     }
-    assert_true(out.list[0].message == SHERD_PREPARE && out.list[0].slots == 1);
-    assert_int_equal(w.dead, 0);
-    assert_int_equal(w.due_us, ABORT_AT_US); /* nothing is sent twice */
-    feed(&w, 'A', 0);
-    assert_true(sherd_writer_is_complete(&w));
+    assert_true(sherd_writer_awaits_stragglers(&w));
+    assert_int_equal(w.due_us, env.now_us + STRAGGLER_US);
+    feed(&w, 'T', 0);
+    assert_int_equal(w.silent, 0x30);
+    assert_false(w.outvoted);
 }
 
-static void unless_it_is_needed(void **state)
+/* Slot 1 refuses one attempt after the other. */
+static uint8_t setbacks_after(const char *refusals)
 {
-    struct sherd_writer w = start_beside_the_late(0x3c);
+    struct sherd_writer w = writer_of(4, 2, 6);
 
-    (void)state;
-    assert_int_equal(out.list[0].slots, 0x3f);
-    assert_int_equal(w.dead, 0);
+    for (start(&w); *refusals; start(&w))
+        feed(&w, *refusals++, 1);
+    return w.setbacks;
 }
 
-static void or_another_has_refused_for_good(void **state)
+static void refusals_that_may_pass_are_counted_in_a_row(void **)
 {
-    (void)state;
-    for (const char *refusal = "FKCsNS"; *refusal; refusal++) {
-        struct sherd_writer w = start_beside_the_late(0x3e);
-
-        feed(&w, *refusal, 1);
-        out.count = 0;
-        sherd_writer_start(&w, &env, &out);
-        assert_int_equal(out.list[0].slots, strchr("sNS", *refusal) ? 0x3e : 0x3f);
-    }
+    assert_int_equal(setbacks_after("sCs"), 3);
+    assert_int_equal(setbacks_after("ssSs"), 1);
+    assert_int_equal(setbacks_after("ssN"), 0);
+    assert_int_equal(setbacks_after("FK"), 0);
 }
 
-/* To whom the attempt after these refusals of slot 1 goes. */
-static uint32_t asked_after(const char *refusals)
+static void only_a_proposal_waits_for_who_is_behind(void **)
 {
-    struct sherd_writer w = start_beside_the_late(0x3e);
-
-    for (; *refusals; refusals++) {
-        feed(&w, *refusals, 1);
-        out.count = 0;
-        sherd_writer_start(&w, &env, &out);
-    }
-    return out.list[0].slots;
-}
-
-static void or_has_long_been_unready(void **state)
-{
-    (void)state;
-    assert_int_equal(asked_after("sssssssssssssss"), 0x3e);
-    assert_int_equal(asked_after("ssssssssssssssss"), 0x3f);
-    assert_int_equal(asked_after("sssssssssssssssss"), 0x3f);
-    assert_int_equal(asked_after("ssssssssSssssssss"), 0x3e);
-}
-
-static void a_lock_gives_up_the_late_only_for_a_rival(void **state)
-{
-    (void)state;
-    for (const char *refusal = "FN"; *refusal; refusal++) {
-        struct sherd_writer w = start_beside_the_late(0x3e);
-
-        w.is_provisional = true;
-        out.count = 0;
-        sherd_writer_start(&w, &env, &out);
-        assert_int_equal(out.list[0].slots, 0x3f);
-        feed(&w, *refusal, 1);
-        assert_int_equal(w.verdict, *refusal == 'N' ? SHERD_WRITER_DEAD : SHERD_WRITER_RUNNING);
-    }
-}
-
-/* 1+2: two vote, and a third learns. */
-static void only_a_proposal_waits_for_who_is_behind(void **state)
-{
-    (void)state;
     for (int finishes = 0; finishes < 2; finishes++) {
-        struct sherd_writer w = start_beside_the_late(0x3e);
+        struct sherd_writer w = writer_of(4, 2, 6);
 
         w.finishes = finishes;
-        env.behind = 0x3e;
+        start(&w);
+        env.behind = 0x3f;
         feed(&w, 'D', 0);
         assert_int_equal(w.state, finishes ? SHERD_WRITER_PREPARING : SHERD_WRITER_ABORTING);
     }
 }
 
 /* A higher ballot makes no room. */
-static void but_not_after_a_straggler_has_refused_for_a_rival(void **state)
+static void but_not_after_a_straggler_has_refused_for_a_rival(void **)
 {
-    (void)state;
     for (int is_full = 0; is_full <= 1; is_full++) {
-        struct sherd_writer w = start_beside_the_late(0x3c);
+        struct sherd_writer w = writer_of(4, 2, 6);
 
         w.finishes = true;
+        start(&w);
+        env.reachable = 0x3d;
         env.behind = 0x3f;
         feed(&w, is_full ? 'F' : 'N', 1);
-        feed(&w, 'D', 0);
         assert_int_equal(w.state, is_full ? SHERD_WRITER_PREPARING : SHERD_WRITER_ABORTING);
+        feed(&w, 'D', 0);
+        assert_int_equal(w.verdict, is_full ? SHERD_WRITER_RUNNING : SHERD_WRITER_EXPOSED);
+        assert_int_equal(w.state == SHERD_WRITER_PREPARING, is_full);
     }
 }
 
 static struct sherd_writer start_with_a_learner(void)
 {
-    struct sherd_writer w = {
-        .quorum = sherd_quorum_of(2, 1), .voters = 3, .holders = 7, .abort_at_us = ABORT_AT_US};
+    struct sherd_writer w = writer_of(1, 2, 2);
 
-    env = (struct sherd_env){.now_us = 1, .reachable = 7, .straggler_us = STRAGGLER_US};
-    out.count = 0;
-    sherd_writer_start(&w, &env, &out);
+    start(&w);
     return w;
 }
 
@@ -370,39 +345,51 @@ static void a_full_learner_hurries_nobody(void **state)
     assert_int_equal(w.state, SHERD_WRITER_PREPARING);
 }
 
-static void what_a_learner_holds_is_not_dead(void **state)
+/* At 2+1 with a learner: it has the second shard. */
+static void what_a_learner_holds_is_not_dead(void **)
 {
-    struct sherd_writer w = start_with_a_learner();
+    struct sherd_writer w = writer_of(2, 1, 2);
 
-    (void)state;
+    start(&w);
     feed(&w, 'N', 0);
-    feed(&w, 'n', 1);
     assert_int_equal(w.verdict, SHERD_WRITER_RUNNING);
     feed(&w, 'B', 2);
     assert_int_equal(w.verdict, SHERD_WRITER_DEAD);
 }
 
-/* The write of a transaction at k = 1; the lowest slots vote. */
-static struct sherd_writer start_provisional(uint8_t voters, uint8_t holders)
+static void a_learner_is_awaited_like_a_straggler(void **)
 {
-    struct sherd_writer w = {.is_provisional = true,
-                             .quorum = sherd_quorum_of(voters, 1),
-                             .voters = sherd_slots_below(voters),
-                             .holders = sherd_slots_below(holders),
-                             .abort_at_us = ABORT_AT_US};
+    struct sherd_writer w = start_with_a_learner();
 
-    env = (struct sherd_env){.now_us = 1, .straggler_us = STRAGGLER_US};
-    out.count = 0;
-    sherd_writer_start(&w, &env, &out);
-    return w;
+    feed(&w, 'A', 0);
+    feed(&w, 'A', 1);
+    assert_int_equal(w.state, SHERD_WRITER_SETTLING);
+    feed(&w, 'T', 0);
+    assert_int_equal(w.verdict, SHERD_WRITER_COMPLETE);
 }
 
-/* Two of three voters would do without the learners, who may lose it and be admitted. */
-static void learners_do_not_hold_a_lock(void **state)
+static void a_stand_in_must_hold_it_for_min_shards(void **)
 {
-    struct sherd_writer w = start_provisional(3, 5);
+    for (const char *answer = "AF"; *answer; answer++) {
+        struct sherd_writer w = writer_of(1, 1, 1);
 
-    (void)state;
+        w.min_shards = 2;
+        w.counted = w.holders;
+        start(&w);
+        feed(&w, 'A', 0);
+        assert_false(sherd_writer_is_complete(&w));
+        feed(&w, *answer, 1);
+        assert_int_equal(w.state, *answer == 'A' ? SHERD_WRITER_DONE : SHERD_WRITER_ABORTING);
+        assert_int_equal(w.reason, *answer == 'A' ? SHERD_REASON_NONE : SHERD_REASON_FULL);
+    }
+}
+
+static void learners_do_not_hold_a_lock(void **)
+{
+    struct sherd_writer w = writer_of(1, 4, 3);
+
+    w.is_provisional = true;
+    start(&w);
     for (uint8_t slot = 1; slot < 5; slot++)
         feed(&w, 'A', slot);
     assert_int_equal(w.state, SHERD_WRITER_PREPARING);
@@ -411,47 +398,39 @@ static void learners_do_not_hold_a_lock(void **state)
     assert_int_equal(out.count, 0); /* no COMMIT: that is for its record to say */
 }
 
-static void too_many_learners_are_no_matter_of_room_or_clocks(void **state)
+static void a_lock_is_dead_without_an_abort(void **)
 {
-    struct sherd_writer w = start_provisional(1, 3);
+    for (const char *refusal = "FN"; *refusal; refusal++) {
+        struct sherd_writer w = writer_of(4, 2, 6);
 
-    (void)state;
-    feed(&w, 'N', 1);
-    assert_int_equal(w.verdict, SHERD_WRITER_DEAD);
-    assert_int_equal(w.reason, SHERD_REASON_BALLOT);
-}
-
-static void no_room_for_a_lock_is_called_full(void **state)
-{
-    struct sherd_writer w = start_provisional(5, 5);
-
-    (void)state;
-    feed(&w, 'F', 0);
-    assert_int_equal(w.reason, SHERD_REASON_NONE);
-    feed(&w, 'F', 1);
-    assert_int_equal(w.verdict, SHERD_WRITER_DEAD);
-    assert_int_equal(w.reason, SHERD_REASON_FULL);
+        w.is_provisional = true;
+        start(&w);
+        feed(&w, *refusal, 0);
+        assert_int_equal(w.verdict, *refusal == 'N' ? SHERD_WRITER_DEAD : SHERD_WRITER_RUNNING);
+        feed(&w, *refusal, 1);
+        assert_int_equal(w.verdict, SHERD_WRITER_DEAD);
+        assert_int_equal(w.reason, *refusal == 'N' ? SHERD_REASON_BALLOT : SHERD_REASON_FULL);
+        assert_int_equal(out.count, 0);
+    }
 }
 
 int main(void)
 {
     static const struct CMUnitTest others[] = {
-        cmocka_unit_test(a_tombstone_is_dead_only_without_a_copy),
-        cmocka_unit_test(so_is_what_may_expire),
-        cmocka_unit_test(who_is_late_is_left_out),
-        cmocka_unit_test(but_stands_in_when_it_is_back),
-        cmocka_unit_test(unless_it_is_needed),
-        cmocka_unit_test(or_another_has_refused_for_good),
-        cmocka_unit_test(or_has_long_been_unready),
-        cmocka_unit_test(a_lock_gives_up_the_late_only_for_a_rival),
-        cmocka_unit_test(learners_do_not_hold_a_lock),
-        cmocka_unit_test(too_many_learners_are_no_matter_of_room_or_clocks),
-        cmocka_unit_test(no_room_for_a_lock_is_called_full),
+        cmocka_unit_test(what_has_no_bytes_is_dead_when_q_members_lack_it),
+        cmocka_unit_test(who_is_left_out_is_sent_nothing),
+        cmocka_unit_test(who_is_left_out_keeps_its_refusal),
+        cmocka_unit_test(stragglers_are_noted_as_silent),
+        cmocka_unit_test(refusals_that_may_pass_are_counted_in_a_row),
         cmocka_unit_test(only_a_proposal_waits_for_who_is_behind),
         cmocka_unit_test(but_not_after_a_straggler_has_refused_for_a_rival),
         cmocka_unit_test(a_learner_outvotes_nobody),
-        cmocka_unit_test(what_a_learner_holds_is_not_dead),
         cmocka_unit_test(a_full_learner_hurries_nobody),
+        cmocka_unit_test(what_a_learner_holds_is_not_dead),
+        cmocka_unit_test(a_learner_is_awaited_like_a_straggler),
+        cmocka_unit_test(a_stand_in_must_hold_it_for_min_shards),
+        cmocka_unit_test(learners_do_not_hold_a_lock),
+        cmocka_unit_test(a_lock_is_dead_without_an_abort),
     };
     struct CMUnitTest tests[LEN(rows) + LEN(others)] = {0};
 

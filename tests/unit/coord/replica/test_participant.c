@@ -4,10 +4,11 @@
  *   T prepare of a tombstone   L prepare of the marker of a loss
  *   M promise  m promise of a Finish   R read   C commit   A abort   a abort, outvoted
  *   I insert, committed   i insert    F forget (the floor passes everything first)
- *   q prepare of a Finish that chose the digit after it, of the first version; r also a RUN
+ *   q prepare of a Finish that chose the digit after it, of the first version; r also WHOLE
  *   |  from here on the store is full
  *   f forget, l prepare: while the floor is at the digit after it    u forget, while not clean
  *   D prepare of a transaction's write
+ *   K prepare of the marker of the loss of the digit after it  J insert of it, committed
  *   S shed    s shed, where there is room enough    U  as E, by who did not read what is expected
  *   e, g  as E, while the floor is at the digit after that, in a clean epoch (e) or not (g)
  *   n  as e, by who has read that version as deleted
@@ -67,11 +68,18 @@ static const struct row {
     {"... and all, when it chose nothing",     "P3+ P5+ q70+",        "7"},
     {"... but nothing committed",              "P3+ P5+ C5+ P6+ q73+", "5c7"},
     {"... and nothing where there is no room", "P3+ P5+ P6+ | q75f", "356"},
-    {"a RUN takes the place of its version's", "P5+ q65+ q76+ r87+",  "58"},
-    {"... of all but the first ballot",        "q65+ q76+ r87+",      "8"},
-    {"... and stays when it is aborted",       "P5+ q65+ q76+ r87+ a8X", "58"},
-    {"... and when a Finish passes it over",   "P5+ q65+ q76+ r87+ M9m q95+", "589"},
-    {"... unless all of its version is",       "P5+ q65+ q76+ r87+ M9m q94+", "9"},
+    {"WHOLE replaces all that is undecided",     "P3+ P5+ q65+ q76+ r87+", "8"},
+    {"... but nothing committed",                "P3+ C3+ P5+ r75+",    "3c7"},
+    {"... and stays when it is aborted",         "P5+ r85+ a8X",        "8"},
+    {"... and when a Finish chose a lower one",  "P5+ r85+ M9m q94+",   "89"},
+    {"... but not below another",                "P5+ r85+ M9m r94+",   "9"},
+    {"a remnant stays below its marker",         "P5+ C5+ K75+ C7+",    "5c7c"},
+    {"... and counts as committed",              "P3+ P5+ P6+ K75+ C7+", "5c7c"},
+    {"... also below one that is inserted",      "P3+ P5+ J75+",        "5c7c"},
+    {"... not if it is of another value",        "P5+ C5+ K74+ C7+",    "7c"},
+    {"... or of an unknown one",                 "P5+ C5+ L7+ C7+",     "7c"},
+    {"... or has no shard",                      "P5+ C5+ S5+ K75+ C7+", "7c"},
+    {"... and goes with the next value",         "P5+ J75+ P8+ C8+",    "8c"},
     {"outvoted, it goes though exposed",       "P5+ M6m a5X",         ""},
     {"a ninth undecided entry",                "P1+ P2+ P3+ P4+ P5+ P6+ P7+ P8+ P9u", "12345678"},
     {"... but for a Finish",                   "P1+ P2+ P3+ P4+ P5+ P6+ P7+ P8+ p9+", "123456789"},
@@ -129,13 +137,13 @@ static struct sherd_ballot ballot(unsigned clock)
 
 static struct sherd_request request_of(const char *step)
 {
-    static const char letters[] = "PpqrETMRCAaIFfluLiegSsUDnm";
+    static const char letters[] = "PpqrETMRCAaIFfluLiegSsUDnmKJ";
     static const uint8_t kinds[] = {
         SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE,
         SHERD_PROMISE, SHERD_READ,    SHERD_COMMIT,  SHERD_ABORT,   SHERD_ABORT,   SHERD_INSERT,
         SHERD_FORGET,  SHERD_FORGET,  SHERD_PREPARE, SHERD_FORGET,  SHERD_PREPARE, SHERD_INSERT,
         SHERD_PREPARE, SHERD_PREPARE, SHERD_SHED,    SHERD_SHED,    SHERD_PREPARE, SHERD_PREPARE,
-        SHERD_PREPARE, SHERD_PROMISE};
+        SHERD_PREPARE, SHERD_PROMISE, SHERD_PREPARE, SHERD_INSERT};
     struct sherd_request r = {
         .kind = kinds[strchr(letters, *step) - letters], .epoch = 1, .shard_frame = -1};
 
@@ -144,16 +152,18 @@ static struct sherd_request request_of(const char *step)
     r.shard = (struct sherd_bytes){shard, sizeof(shard)};
     r.meta = (struct sherd_meta){.size = sizeof(shard), .checksum = (uint64_t)step[1]};
     if (*step == 'T') r.meta.flags = SHERD_META_TOMBSTONE;
-    if (*step == 'L') r.meta.flags = SHERD_META_LOST;
+    if (*step == 'L') r.meta = (struct sherd_meta){.flags = SHERD_META_LOST};
     if (*step == 'D') r.meta.flags = SHERD_META_PROVISIONAL;
     if (*step == 'p') r.flags = SHERD_ONE_SHOT;
     if (*step == 'm') r.flags = SHERD_FROM_RESERVE;
     if (*step == 'a') r.flags = SHERD_OUTVOTED;
-    if (*step == 'I') r.flags = SHERD_COMMITTED;
+    if (strchr("IJ", *step)) r.flags = SHERD_COMMITTED;
+    if (strchr("KJ", *step))
+        r.meta = (struct sherd_meta){.flags = SHERD_META_LOST, .checksum = (uint64_t)step[2]};
     if (strchr("qr", *step)) {
         r.flags = SHERD_ONE_SHOT | SHERD_WITH_EXPECT;
         r.version = ballot(5);
-        if (*step == 'r') r.meta.flags = SHERD_META_RUN;
+        if (*step == 'r') r.meta.flags = SHERD_META_WHOLE;
         if (step[2] != '0') r.expect = ballot((unsigned)(step[2] - '0'));
     }
     if (strchr("EegUn", *step)) {
@@ -216,21 +226,26 @@ static void run_row(void **state)
     assert_string_equal(held, row->held);
 }
 
-/* The older entry may be the last trace of a complete write, whose other holders lost their state.
- */
-static void a_run_stands_for_nothing_of_another_epoch(void **state)
+static void a_whole_proposal_finds_room_in_a_full_record(void **)
 {
     struct sherd_participant_env env = {.wall_ms = 100, .voter = true, .room = true};
-    struct sherd_request older = request_of("q65"), run = request_of("r76");
+    struct sherd_request older = request_of("i5"), next = request_of("q65");
     struct sherd_record record = {0};
     struct sherd_change change;
     struct sherd_answer answer;
 
-    (void)state;
-    run.epoch = run.ballot.epoch = 2;
-    sherd_participant_step(&env, &older, &record, &change, &answer);
-    sherd_participant_step(&env, &run, &record, &change, &answer);
-    assert_int_equal(record.count, 2);
+    for (unsigned i = 1; i <= SHERD_ENTRIES_MAX; i++) {
+        older.ballot = older.version = next.expect = ballot(i);
+        sherd_participant_step(&env, &older, &record, &change, &answer);
+    }
+    next.epoch = next.ballot.epoch = 2;
+    sherd_participant_step(&env, &next, &record, &change, &answer);
+    assert_int_equal(answer.reason, SHERD_REASON_UNDECIDED);
+    next.ballot.clock++;
+    next.meta.flags = SHERD_META_WHOLE;
+    sherd_participant_step(&env, &next, &record, &change, &answer);
+    assert_int_equal(answer.kind, SHERD_ACK);
+    assert_int_equal(record.count, 1);
 }
 
 /* By the clock of the node; who finishes one that came in time may do so at any time. */
@@ -528,7 +543,7 @@ static void an_expired_value_is_expected_by_its_version(void **state)
 int main(void)
 {
     static const struct CMUnitTest others[] = {
-        cmocka_unit_test(a_run_stands_for_nothing_of_another_epoch),
+        cmocka_unit_test(a_whole_proposal_finds_room_in_a_full_record),
         cmocka_unit_test(an_old_tombstone_is_as_good_as_none),
         cmocka_unit_test(a_large_value_comes_in_time_or_never),
         cmocka_unit_test(a_ballot_far_ahead_is_refused_and_not_kept),

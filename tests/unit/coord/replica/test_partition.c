@@ -10,6 +10,7 @@
 
 #include <errno.h>
 
+#include "coord/map/retained.h"
 #include "coord/replica/partition.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -355,6 +356,12 @@ static void test_shards_are_retained_until_they_are_not_needed(void **state)
     f->map->version++;
     f->map->partitions[0].open_count = 1; /* the scan has given the new voter every value */
     assert_int_equal(seal(f, 300), 0);
+    assert_int_equal(f->drop[0] & 1, 0);
+    assert_true(sherd_retained_is_surplus(&f->map->partitions[0], ME));
+    f->states[0].retained &= (uint8_t)~SHERD_RETAINED_WHOLE; /* a learner has nothing to offer */
+    f->map->predecessor = 300;
+    f->map->version++;
+    assert_int_equal(seal(f, 400), 0);
     assert_int_equal(f->drop[0] & 1, 1);
     assert_int_equal(f->states[0].retained, 0);
 }

@@ -47,6 +47,8 @@ static void same_meta(const struct sherd_meta *a, const struct sherd_meta *b)
     assert_int_equal(a->attributes_size, b->attributes_size);
     assert_int_equal(a->size, b->size);
     assert_int_equal(a->flags, b->flags);
+    assert_int_equal(a->k, b->k);
+    assert_int_equal(a->left_out, b->left_out);
 }
 
 static void same_entry(const struct sherd_entry *a, const struct sherd_entry *b)

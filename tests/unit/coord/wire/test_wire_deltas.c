@@ -13,12 +13,13 @@
 #include "coord/wire/wire.h"
 #include "tests/support/wire_messages.h"
 
-#define LEN(a)        (sizeof(a) / sizeof((a)[0]))
-#define BYTES(...)    {__VA_ARGS__}, sizeof((uint8_t[]){__VA_ARGS__})
-#define NINE_MORE     0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff
-#define READ_AB       SHERD_READ, 0, 64, 4, 0, 'a', 'b'
-#define READ_UNSHARED SHERD_READ, 0, 0, 0, 'a', 'c'
-#define ABORT_A       SHERD_ABORT, 0, 64, 2, 0, 'a'
+#define LEN(a)            (sizeof(a) / sizeof((a)[0]))
+#define BYTES(...)        {__VA_ARGS__}, sizeof((uint8_t[]){__VA_ARGS__})
+#define NINE_MORE         0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff
+#define READ_AB           SHERD_READ, 0, 64, 4, 0, 'a', 'b'
+#define READ_UNSHARED     SHERD_READ, 0, 0, 0, 'a', 'c'
+#define ABORT_A           SHERD_ABORT, 0, 64, 2, 0, 'a'
+#define PING_WITH_OPTIONS SHERD_PING, 0, 16, 0x80, 0x80, 4
 
 enum { GOOD = -ENODATA, BAD = -EBADMSG, BATCH = 64, SHARD_BYTES = 256, KEY_BYTES = 24 };
 
@@ -38,8 +39,12 @@ static struct row {
     {"up, and down again", 2, BYTES(SHERD_PING, 0, 1, 2, SHERD_PING, 0, 1, 1), GOOD},
     {"a part of 65535", 1, BYTES(SHERD_PING, 0, 1, 0xfe, 0xff, 7), GOOD},
     {"a part of 65536", 1, BYTES(SHERD_PING, 0, 1, 0x80, 0x80, 8), BAD},
-    {"all flags", 1, BYTES(SHERD_PING, 0, 16, 0xfe, 3), GOOD},
-    {"flag 256", 1, BYTES(SHERD_PING, 0, 16, 0x80, 4), BAD},
+    {"all flags", 1, BYTES(SHERD_PING, 0, 16, 0xfe, 0xff, 3), GOOD},
+    {"flag 65536", 1, BYTES(SHERD_PING, 0, 16, 0x80, 0x80, 8), BAD},
+    {"options", 1, BYTES(PING_WITH_OPTIONS, 2, 0, 'x', 'y'), GOOD},
+    {"options, and a record after them", 2, BYTES(PING_WITH_OPTIONS, 1, 0, 'x', SHERD_PING, 0, 0, 0, 0), GOOD},
+    {"options beyond the frame", 1, BYTES(PING_WITH_OPTIONS, 2, 0, 'x'), BAD},
+    {"options without a size", 1, BYTES(PING_WITH_OPTIONS), BAD},
     {"a number that the kind lacks", 1, BYTES(SHERD_PING, 0, 8), BAD},
     {"the unused bit", 1, BYTES(SHERD_PING, 0, 128), BAD},
     {"a varint of 64 bits", 1, BYTES(ABORT_A, 2, NINE_MORE, 1), GOOD},
@@ -168,11 +173,17 @@ static void the_longest_forms_fit(void **state)
 {
     const uint64_t far = UINT64_C(1) << 63;
     const struct sherd_ballot ballot = {far, far, UINT32_MAX};
-    const struct sherd_meta meta = {
-        1, far, far, SHERD_LARGE_BYTES_MAX, SHERD_ATTRIBUTES_BYTES_MAX, UINT8_MAX};
+    const struct sherd_meta meta = {.checksum = 1,
+                                    .expires_ms = far,
+                                    .uploader = far,
+                                    .size = SHERD_LARGE_BYTES_MAX,
+                                    .left_out = UINT32_MAX,
+                                    .attributes_size = SHERD_ATTRIBUTES_BYTES_MAX,
+                                    .flags = UINT16_MAX,
+                                    .k = SHERD_SLOTS_MAX - 1};
     const struct sherd_bytes shard = {wire_pool, SHERD_SHARD_INLINE_MAX + 1};
     const struct sherd_entry e = {.ballot = ballot, .meta = meta, .shard = shard};
-    struct sherd_request r = {.id = UINT64_MAX, .flags = UINT8_MAX, .epoch = UINT32_MAX};
+    struct sherd_request r = {.id = UINT64_MAX, .flags = INT16_MAX, .epoch = UINT32_MAX};
     struct sherd_answer a = {.id = UINT64_MAX, .epoch = UINT32_MAX};
 
     (void)state;
@@ -211,11 +222,66 @@ static void a_page_stays_in_its_place(void **state)
     assert_memory_equal(a.body.data, "\1\2\3", 3);
 }
 
+/* So a node can answer that it does not know one, and read on. */
+static void requests_of_later_releases_can_be_read(void **)
+{
+    for (unsigned kind = SHERD_KEY_KINDS; kind <= UINT8_MAX; kind++) {
+        struct sherd_request sent = {.id = 9, .kind = (uint8_t)kind, .epoch = 7, .since = 5}, got;
+        bool has_key = kind < SHERD_NODE_KINDS;
+        struct sherd_wire_reader in;
+        struct wire_message m;
+
+        sent.body = (struct sherd_bytes){"body", 4};
+        if (has_key) sent.key = (struct sherd_bytes){"k", 1};
+        if (has_key) sent.ballot = ballot_at(1);
+        wire_begin(&m, SHERD_REQUESTS, 1);
+        wire_send_request(&m, &sent);
+        wire_open(&in, &m);
+        assert_int_equal(sherd_wire_next_request(&in, &got), 0);
+        assert_true(got.kind == kind && got.id == 9 && got.epoch == 7 && got.since == 5);
+        assert_true(got.body.size == 4 && got.key.size == sent.key.size);
+        assert_true(sherd_ballot_equal(got.ballot, sent.ballot));
+        assert_int_equal(sherd_message_is_for_keys(kind), has_key);
+        assert_int_equal(sherd_wire_next_request(&in, &got), GOOD);
+    }
+}
+
+static void options_leave_no_trace_in_a_request(void **)
+{
+    const struct row row = {"", 1, BYTES(PING_WITH_OPTIONS, 1, 0, 'x'), GOOD};
+    struct wire_message m = message_of(&row);
+    struct sherd_wire_reader in;
+    struct sherd_request r;
+
+    wire_open(&in, &m);
+    assert_int_equal(sherd_wire_next_request(&in, &r), 0);
+    assert_true(r.flags == 0 && in.has_skipped);
+}
+
+static void nor_in_an_answer(void **)
+{
+    struct sherd_answer a = {.kind = SHERD_ACK, .flags = 0x80 | SHERD_ANSWER_VOTE};
+    struct sherd_wire_reader in;
+    struct wire_message m;
+
+    wire_begin(&m, SHERD_ANSWERS, 1);
+    wire_send_answer(&m, &a);
+    memcpy(m.out.data + m.out.size, "\1\0x", 3);
+    m.frames[0].size += 3;
+    wire_open(&in, &m);
+    assert_int_equal(sherd_wire_next_answer(&in, &a), 0);
+    assert_true(a.flags == SHERD_ANSWER_VOTE && in.has_skipped);
+    assert_int_equal(sherd_wire_next_answer(&in, &a), GOOD);
+}
+
 int main(void)
 {
     static const struct CMUnitTest others[] = {
         cmocka_unit_test(a_refused_record_stays_refused),
         cmocka_unit_test(reasons_end_at_the_last),
+        cmocka_unit_test(requests_of_later_releases_can_be_read),
+        cmocka_unit_test(options_leave_no_trace_in_a_request),
+        cmocka_unit_test(nor_in_an_answer),
         cmocka_unit_test_setup(a_batched_set_takes_42_bytes_beside_its_shard, wire_start_over),
         cmocka_unit_test_setup(a_batched_get_takes_27_bytes_beside_its_shard, wire_start_over),
         cmocka_unit_test_setup(the_longest_forms_fit, wire_start_over),

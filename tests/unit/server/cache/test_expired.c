@@ -57,9 +57,6 @@ static void it_stays_for_a_second_in_a_store_and_where_there_is_room(void **stat
     s->node.partitions.namespaces.list[0].kind = SHERD_STORE;
     assert_int_equal(relieved_after(GRACE_MS).shards, before.shards);
     s->node.partitions.namespaces.list[0].kind = SHERD_CACHE;
-    s->node.clock.skew.lead_ms = 2 * MINUTE_MS; /* nor does it go by a clock that is ahead */
-    assert_int_equal(relieved_after(GRACE_MS).shards, before.shards);
-    s->node.clock.skew.lead_ms = 0;
     assert_true(relieved_after(GRACE_MS).shards < before.shards);
 }
 

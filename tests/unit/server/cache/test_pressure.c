@@ -9,7 +9,7 @@
 
 #include <sherd/ecc.h>
 
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 #include "tests/unit/server/service/upkeep.h"
 
 /* A value of a cache whose parity may go; this node holds `slot`, and may have little room. Returns

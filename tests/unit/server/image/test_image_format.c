@@ -45,6 +45,13 @@ static struct sherd_entry entry_of(uint8_t number, uint8_t index, size_t size)
     if (size > 0) e.shard = (struct sherd_bytes){shard + number, size};
     if (size == 0) e.meta.flags = SHERD_META_TOMBSTONE;
     if (index == 2) e.meta.flags |= SHERD_META_PROVISIONAL;
+    if (number % 5 == 1) e.meta.flags |= SHERD_META_LENIENT;
+    if (number % 5 == 2) e.meta.left_out = 0x30;
+    if (number % 5 == 2 && size > 0) e.meta.k = 2;
+    if (number % 4 == 2 && index == 1 && size == 0) { /* a marker above its remnant */
+        e.meta.flags = SHERD_META_LOST;
+        e.committed = true;
+    }
     return e;
 }
 
@@ -117,6 +124,7 @@ static void assert_same_entry(const struct sherd_entry *a, const struct sherd_en
     assert_true(sherd_ballot_equal(a->version, b->version));
     assert_true(a->meta.checksum == b->meta.checksum && a->meta.expires_ms == b->meta.expires_ms);
     assert_true(a->meta.size == b->meta.size && a->meta.flags == b->meta.flags);
+    assert_true(a->meta.k == b->meta.k && a->meta.left_out == b->meta.left_out);
     assert_true(a->committed == b->committed && a->shown == b->shown);
     assert_true(a->has_shard == b->has_shard && a->crc == b->crc);
     assert_int_equal(a->shard.size, b->shard.size);
@@ -213,10 +221,59 @@ static void wrong_content_does_no_harm(void **state)
     from->ops->close(from);
 }
 
+/* Loads an image with one record, which is written as in format 1. */
+static int load_as_format(uint8_t format, struct sherd_store *to)
+{
+    /* clang-format off */
+    const uint8_t bytes[] = {
+        's', 'h', 'i', 'm', format, [24] = 1, [28] = 1, /* the header */
+        [32] = 's', 'm',                                /* state and map */
+        49, 0, 0, 0,                                    /* the record's size and partition */
+        1, 0, 4, 0, 1,                                  /* the key 4, no bounds, one entry */
+        1 | 4, 0,                                       /* committed, with a shard; no flags */
+        3, [49] = 100, [57] = 2, [65] = 9, [73] = 8,    /* ballot, checksum, size */
+        [77] = 7, [81] = 2, [85] = 'a', 'b',            /* the shard's CRC, size and bytes */
+        0, 0, 0, 0,
+    };
+    /* clang-format on */
+    FILE *file = tmpfile();
+    struct sherd_stream s;
+
+    sherd_stream_init(&s, fileno(file));
+    sherd_stream_write(&s, (struct sherd_bytes){bytes, sizeof(bytes)});
+    assert_int_equal(sherd_stream_end_writing(&s), 0);
+    sherd_stream_fini(&s);
+
+    int rc = load(fileno(file), to);
+
+    fclose(file);
+    return rc;
+}
+
+static void the_entries_of_format_1_are_lenient(void **)
+{
+    const uint8_t number = 4;
+    struct sherd_store_key key = key_of(&number);
+    struct sherd_store *to = new_store();
+    struct sherd_entry want = {.committed = true, .has_shard = true, .crc = 7};
+    struct sherd_record got;
+
+    want.ballot = want.version = (struct sherd_ballot){.epoch = 3, .clock = 100, .client = 2};
+    want.meta = (struct sherd_meta){.checksum = 9, .size = 8, .flags = SHERD_META_LENIENT};
+    want.shard = (struct sherd_bytes){"ab", 2};
+    assert_int_equal(load_as_format(3, to), -EPROTONOSUPPORT);
+    assert_int_equal(load_as_format(1, to), 0);
+    to->ops->load(to, &key, false, &got);
+    assert_int_equal(got.count, 1);
+    assert_same_entry(&got.entries[0], &want);
+    to->ops->close(to);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_record_comes_back),
+        cmocka_unit_test(the_entries_of_format_1_are_lenient),
         cmocka_unit_test(any_change_or_other_length_is_refused),
         cmocka_unit_test(wrong_content_does_no_harm),
     };

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "coord/operation/upload_news.h"
+#include "coord/operation/large/upload_news.h"
 #include "server/node/leases.h"
 
 enum { STAMP = 7 << 16, CLIENT = 5, NONE = -1 };

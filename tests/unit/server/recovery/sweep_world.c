@@ -107,6 +107,7 @@ void answer_lists(struct world *w, uint8_t what)
 
 void begin_outage(struct world *w)
 {
-    w->sealed.map->partitions[0].k = 1;
+    w->sealed.map->partitions[1].k = 1;
+    w->sealed.map->partitions[1].m = 2;
     w->engine->silent[1] = true;
 }

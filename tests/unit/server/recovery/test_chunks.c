@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "client/engine/holders.h"
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 #include "server/recovery/chunks.h"
 #include "tests/support/fake_engine.h"
 

@@ -352,8 +352,12 @@ static void a_shard_is_rebuilt_from_parity_alone(void **state)
     }
     w->tools.scratch = scratch;
     assert_int_equal(start(w, SHERD_PASS_REBUILD), 0);
-    w->pass.ecc = ecc;
+    
+    struct sherd_ecc *own = w->tools.codes.list[2][1];
+
+    w->tools.codes.list[2][1] = ecc;
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
+    w->tools.codes.list[2][1] = own;
     expect_one_insert(w, cut.data[2], cut.size);
     close_world(w);
     sherd_shards_fini(&cut);

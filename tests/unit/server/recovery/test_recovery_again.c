@@ -267,18 +267,22 @@ static void what_a_scan_found_no_room_for_is_left_to_a_catch_up(void **state)
     expect_a_pass_after(w, 2000);
 }
 
-/* Two of three voters hold it. */
-static bool is_scanned_despite_nonsense(struct world *w, uint8_t k)
+/* All voters hold it but the first; at 4+2 they are five. */
+static bool is_scanned_despite_nonsense(struct world *w, uint8_t k, uint8_t m)
 {
     struct sherd_partition *p = &w->sealed.map->partitions[0];
+    struct sherd_seen *value = w->engine->listed[0].seen;
 
+    w->sealed.map->namespaces.list[0].k = p->k = k;
+    w->sealed.map->namespaces.list[0].m = p->m = m;
+    p->voters = p->open[0].voters = sherd_slots_below((uint8_t)(k + m));
+    for (uint8_t slot = SLOTS; slot < k + m; slot++)
+        p->node[slot] = p->open[0].node[slot] = slot;
     p->open[1] = p->open[0];
     p->open_count = 2;
-    p->k = k;
-    p->m = SLOTS - k;
-    w->sealed.map->namespaces.list[0].k = p->k;
-    w->sealed.map->namespaces.list[0].m = p->m;
     list_a_value(w);
+    w->engine->heard = w->engine->listed[0].answers.heard = p->voters;
+    value->holds = value->committed = value->shards = p->voters & ~1U;
     turn(w, true);
     fake_finish(w->engine, SHERD_DAMAGED);
     turn(w, false);
@@ -287,12 +291,12 @@ static bool is_scanned_despite_nonsense(struct world *w, uint8_t k)
 
 static void nonsense_that_q_voters_hold_keeps_no_epoch_open(void **state)
 {
-    assert_true(is_scanned_despite_nonsense(*state, 1));
+    assert_true(is_scanned_despite_nonsense(*state, 4, 2));
 }
 
 static void nonsense_that_fewer_hold_does(void **state)
 {
-    assert_false(is_scanned_despite_nonsense(*state, 2));
+    assert_false(is_scanned_despite_nonsense(*state, 1, 2));
 }
 
 /* The pass that runs gets one key, which is in order; then a voter is not heard any more. */

@@ -37,9 +37,10 @@ static void what_has_expired_stays_until_the_others_agree(void **state)
     atomic_store(&signals.has_clock_offset, false);
     sherd_local_clock_compare(&s->node.clock);
     assert_true(keeps_shard_in_a_walk());
-    hear_others(LIMIT_MS + 1);
+    hear_others(5 * MINUTE_MS);
     assert_true(keeps_shard_in_a_walk());
-    hear_others(LIMIT_MS);
+    s->node.clock.wall_ms = WALL_MS;
+    hear_others(0);
     assert_false(keeps_shard_in_a_walk());
 }
 
@@ -67,6 +68,7 @@ static void a_refusal_finds_a_ballot_of_the_future(void **state)
     hear_others(-2 * LIMIT_MS); /* only this node's clock is wrong */
     serve(request_of(SHERD_PREPARE, 2 * LIMIT_MS));
     assert_int_equal(frozen_epoch(), 0);
+    s->node.clock.wall_ms = s->node.clock.own_ms;
     hear_others(0);
     serve(request_of(SHERD_PREPARE, 2 * LIMIT_MS));
     assert_int_equal(frozen_epoch(), epoch);
@@ -86,25 +88,17 @@ static void the_background_scan_finds_it_too(void **state)
     assert_int_equal(frozen_epoch(), epoch);
 }
 
-static void mark_as_lost(uint64_t age_ms)
-{
-    struct sherd_request r = request_of(SHERD_PREPARE, age_ms);
-
-    r.meta = (struct sherd_meta){.flags = SHERD_META_LOST};
-    r.shard.size = 0;
-    serve(r);
-}
-
-static void one_that_is_behind_counts_no_loss(void **state)
+static void one_that_is_far_off_serves_as_the_others_do(void **state)
 {
     (void)state;
-    hear_others(-LIMIT_MS);
-    mark_as_lost(2);
-    assert_int_equal(s->node.counters.lost_values, 1);
-    hear_others(-LIMIT_MS - 1);
-    mark_as_lost(1);
+    for (int side = -1; side <= 1; side += 2) {
+        int64_t off_ms = (int64_t)side * 60 * MINUTE_MS;
+
+        s->node.clock.wall_ms = (uint64_t)((int64_t)WALL_MS + off_ms);
+        hear_others(off_ms);
+        serve(request_of(SHERD_PREPARE, (uint64_t)(1 - side)));
+    }
     assert_int_equal(held().count, 2);
-    assert_int_equal(s->node.counters.lost_values, 1);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -115,7 +109,7 @@ int main(void)
         TEST(what_has_expired_stays_until_the_others_agree),
         TEST(a_refusal_finds_a_ballot_of_the_future),
         TEST(the_background_scan_finds_it_too),
-        TEST(one_that_is_behind_counts_no_loss),
+        TEST(one_that_is_far_off_serves_as_the_others_do),
     };
 
     return cmocka_run_group_tests_name("skew", tests, NULL, NULL);

@@ -12,7 +12,7 @@
 
 #include <sherd/ecc.h>
 
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 #include "server/common/dead_page.h"
 #include "tests/unit/server/service/upkeep.h"
 

@@ -92,6 +92,8 @@ static void assert_entry_equal(struct sherd_store *s, const struct sherd_entry *
     assert_int_equal(a->meta.attributes_size, b->meta.attributes_size);
     assert_int_equal(a->meta.uploader, b->meta.uploader);
     assert_int_equal(a->meta.flags, b->meta.flags);
+    assert_int_equal(a->meta.k, b->meta.k);
+    assert_int_equal(a->meta.left_out, b->meta.left_out);
     assert_int_equal(a->committed, b->committed);
     assert_int_equal(a->shown, b->shown);
     assert_int_equal(a->has_shard, b->has_shard);
@@ -190,6 +192,9 @@ static struct sherd_meta some_meta(void)
 
     if (one_in(4)) m.attributes_size = (uint16_t)(next_random() % (SHERD_ATTRIBUTES_BYTES_MAX + 1));
     if ((m.flags & SHERD_META_LARGE) && one_in(4)) m.uploader = next_random();
+    if (one_in(4)) sherd_meta_make_lenient(&m);
+    if (one_in(4)) m.k = (uint8_t)(next_random() % SHERD_SLOTS_MAX);
+    if (one_in(4)) m.left_out = (uint32_t)next_random();
     return m;
 }
 

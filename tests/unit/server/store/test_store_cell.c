@@ -68,6 +68,8 @@ static void check_meta(const struct sherd_meta *got, const struct sherd_meta *wa
     assert_int_equal(got->size, want->size);
     assert_int_equal(got->attributes_size, want->attributes_size);
     assert_int_equal(got->flags, want->flags);
+    assert_int_equal(got->k, want->k);
+    assert_int_equal(got->left_out, want->left_out);
 }
 
 static void check(struct sherd_store_cell *c, size_t key_size, const struct sherd_entry *want)
@@ -119,6 +121,9 @@ static struct sherd_entry some_entry(void)
     if (one_in(4)) e.meta.flags = (uint8_t)draw();
     if (one_in(4)) e.meta.attributes_size = (uint16_t)(draw() % 20);
     if ((e.meta.flags & SHERD_META_LARGE) && one_in(2)) e.meta.uploader = draw();
+    if (one_in(4)) e.meta.flags |= SHERD_META_LENIENT;
+    if (one_in(4)) e.meta.k = (uint8_t)(draw() % SHERD_SLOTS_MAX);
+    if (one_in(4)) e.meta.left_out = (uint32_t)draw();
     return e;
 }
 

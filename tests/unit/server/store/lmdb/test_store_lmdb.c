@@ -454,24 +454,108 @@ static void a_file_may_be_far_shorter_than_its_pages(void **state)
     assert_false(f->store->was_mended);
 }
 
+/* Commits the open transaction as another release would: a turn writes the own format. */
+static void commit_as_format(struct sherd_lmdb_turn *m, uint32_t number)
+{
+    uint8_t format[4];
+
+    sherd_bytes_put_u32(format, number);
+    assert_int_equal(sherd_lmdb_metadata_put_totals(m->metadata), 0);
+    assert_int_equal(sherd_lmdb_metadata_put(m->metadata, (struct sherd_bytes){"f", 1},
+                                             (struct sherd_bytes){format, sizeof(format)}),
+                     0);
+    sherd_lmdb_journal_end_seeking(m->journal);
+    assert_int_equal(sherd_lmdb_env_commit(m->env), 0);
+}
+
 /* A store that another version has written, with other databases. */
 static void other_format_is_refused(void **state)
 {
     struct lmdb_fixture *f = *state;
     struct sherd_lmdb_turn *m = NULL;
-    uint8_t format[4];
 
     lmdb_open(f, 0);
     m = sherd_lmdb_turn_of(f->store);
-    sherd_bytes_put_u32(format, SHERD_LMDB_FORMAT + 1);
     assert_int_equal(sherd_lmdb_turn_begin(m), 0);
-    assert_int_equal(sherd_lmdb_metadata_put(m->metadata, (struct sherd_bytes){"f", 1},
-                                             (struct sherd_bytes){format, sizeof(format)}),
-                     0);
     assert_int_equal(mdb_drop(m->env->txn, m->env->journal, 1), 0);
-    assert_int_equal(sherd_lmdb_turn_commit(m), 0);
+    commit_as_format(m, SHERD_LMDB_FORMAT + 1);
     lmdb_close(f);
     assert_int_equal(lmdb_try_open(f, 0), -EPROTONOSUPPORT);
+}
+
+static uint32_t stored_format(struct lmdb_fixture *f)
+{
+    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(f->store);
+    MDB_val key = sherd_lmdb_val("f", 1), value;
+
+    assert_int_equal(sherd_lmdb_turn_begin(m), 0);
+    assert_int_equal(mdb_get(m->env->txn, m->env->notes, &key, &value), 0);
+
+    struct sherd_bytes_reader in = sherd_bytes_read((struct sherd_bytes){value.mv_data, 4});
+
+    return sherd_bytes_take_u32(&in);
+}
+
+static const struct sherd_store_key some_key = {3, 77, {"key", 3}};
+
+/* Appends a committed entry under some_key, and syncs. */
+static void append_entry(struct sherd_store *s, struct sherd_meta meta)
+{
+    struct sherd_record record;
+
+    assert_int_equal(s->ops->load(s, &some_key, false, &record), 0);
+
+    struct sherd_entry *e = &record.entries[record.count++];
+
+    *e = (struct sherd_entry){.meta = meta, .committed = true};
+    e->ballot = e->version = (struct sherd_ballot){record.count, 2, 3};
+    e->has_shard = !sherd_meta_is_bare(&meta);
+    if (e->has_shard) e->shard = (struct sherd_bytes){"ab", 2};
+    e->crc = sherd_crc32c(e->shard.data, e->shard.size);
+    assert_int_equal(
+        s->ops->apply(s, &some_key, &record, &(struct sherd_change){.put = true}, nullptr), 0);
+    assert_int_equal(s->ops->sync(s), 0);
+}
+
+/* A LENIENT entry has the bytes of format 6, as test_image_format shows. */
+static void format_6_is_read_in_place_and_left_with_the_first_change(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct sherd_record record;
+
+    lmdb_open(f, 0);
+    append_entry(f->store, (struct sherd_meta){.size = 8, .flags = SHERD_META_LENIENT});
+    assert_int_equal(sherd_lmdb_turn_begin(sherd_lmdb_turn_of(f->store)), 0);
+    commit_as_format(sherd_lmdb_turn_of(f->store), 6);
+    assert_int_equal(stored_format(f), 6);
+    lmdb_close(f);
+
+    lmdb_open(f, 0);
+    assert_false(f->store->was_mended);
+    append_entry(f->store, (struct sherd_meta){.size = 8});
+    assert_int_equal(f->store->ops->load(f->store, &some_key, false, &record), 0);
+    assert_int_equal(record.count, 2);
+    assert_int_equal(record.entries[0].meta.flags, SHERD_META_LENIENT);
+    assert_int_equal(record.entries[1].meta.flags, 0);
+    assert_int_equal(stored_format(f), 7);
+}
+
+static void a_marker_stays_with_its_dense_remnant(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct sherd_record record;
+    const struct sherd_entry *remnant = &record.entries[0], *marker = &record.entries[1];
+
+    lmdb_open(f, 0);
+    append_entry(f->store, (struct sherd_meta){.checksum = 5, .size = 4, .k = 2, .left_out = 0x30});
+    append_entry(f->store, (struct sherd_meta){.checksum = 5, .flags = SHERD_META_LOST});
+    lmdb_close(f);
+    lmdb_open(f, 0);
+    assert_int_equal(f->store->ops->load(f->store, &some_key, true, &record), 0);
+    assert_true(record.count == 2 && remnant->committed && marker->committed);
+    assert_true(sherd_meta_is_remnant(&remnant->meta, &marker->meta));
+    assert_true(remnant->meta.k == 2 && remnant->meta.left_out == 0x30);
+    assert_memory_equal(remnant->shard.data, "ab", 2);
 }
 
 /* As a disk could under an open store: the key of a record in the file names another partition. */
@@ -544,6 +628,8 @@ int main(void)
         TEST(map_grows_with_the_file),
         TEST(a_file_may_be_far_shorter_than_its_pages),
         TEST(other_format_is_refused),
+        TEST(format_6_is_read_in_place_and_left_with_the_first_change),
+        TEST(a_marker_stays_with_its_dense_remnant),
         TEST(a_damaged_key_hides_no_partition_in_other_leaves),
     };
 

@@ -1,9 +1,9 @@
 /* links.h - faults of the network: cuts in one direction or both, and delays. */
-#ifndef SHERD_TESTS_CHAOS_LINKS_H
-#define SHERD_TESTS_CHAOS_LINKS_H
+#ifndef SHERD_TESTS_CHAOS_FAULTS_LINKS_H
+#define SHERD_TESTS_CHAOS_FAULTS_LINKS_H
 
-#include "tests/chaos/allowance.h"
 #include "tests/chaos/dice.h"
+#include "tests/chaos/faults/allowance.h"
 
 /* Begins the fault and sets `ms` to its duration. Returns false if it is not allowed now. */
 bool links_begin(struct allowance *allowance, struct fault *x, struct dice *d, uint32_t *ms);

@@ -1,6 +1,6 @@
 /* fault.h - the kinds of fault, and the description of one fault in progress. */
-#ifndef SHERD_TESTS_CHAOS_FAULT_H
-#define SHERD_TESTS_CHAOS_FAULT_H
+#ifndef SHERD_TESTS_CHAOS_FAULTS_FAULT_H
+#define SHERD_TESTS_CHAOS_FAULTS_FAULT_H
 
 #include <stdint.h>
 

@@ -4,7 +4,7 @@
  * It stays within what is promised to survive (docs/testing.md): state is lost by one node while at
  * most one other is weak (none if m is 1), or by m at once when every value is on all nodes
  * (clients are made to pause until it is so), and never again before all that was lost is rebuilt.
- * (m: or q - 1.) A node that is out for so long that its slots may go to others counts as one that
+ * A node that is out for so long that its slots may go to others counts as one that
  * lost its state. Anything else (stops, cuts, delays, clocks, deaths of clients) may come at any
  * time, several at once. With a store on disk the state of two killed servers in three stays: they
  * were only silent; and all may be killed at once. The keeper's folder, or etcd's data, is lost
@@ -18,12 +18,12 @@
  * Step i draws from (seed, i) alone, and every other one prefers a kind that has not come yet, so
  * that four minutes see all; a step that is not allowed at that moment is left out, so two
  * runs of one seed try the same steps, but need not carry out the same ones. */
-#ifndef SHERD_TESTS_CHAOS_FAULTS_H
-#define SHERD_TESTS_CHAOS_FAULTS_H
+#ifndef SHERD_TESTS_CHAOS_FAULTS_FAULTS_H
+#define SHERD_TESTS_CHAOS_FAULTS_FAULTS_H
 
-#include "tests/chaos/allowance.h"
+#include "tests/chaos/faults/allowance.h"
 #include "tests/chaos/cluster.h"
-#include "tests/chaos/fault.h"
+#include "tests/chaos/faults/fault.h"
 
 enum { FAULTS_AT_ONCE = 4, FAULT_RECOVERIES_MAX = 4096 };
 

@@ -1,4 +1,4 @@
-#include "tests/chaos/keepers.h"
+#include "tests/chaos/faults/keepers.h"
 
 #include <glob.h>
 #include <signal.h>
@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/chaos/links.h"
+#include "tests/chaos/faults/links.h"
 
 enum { SUCCESSOR_MS = 60000, MAPS_MAX = 1 << 16 }; /* other faults may hold a takeover up */
 

@@ -10,8 +10,8 @@
  * Until a witness has answered once, it is told the generation that the store had when it was
  * opened. So its first answer exposes an old copy however late it comes, even if the copy has run
  * and grown meanwhile. */
-#ifndef SHERD_SERVER_RECOVERY_CONFIRMATION_H
-#define SHERD_SERVER_RECOVERY_CONFIRMATION_H
+#ifndef SHERD_SERVER_RECOVERY_STANDING_CONFIRMATION_H
+#define SHERD_SERVER_RECOVERY_STANDING_CONFIRMATION_H
 
 #include "server/recovery/sealed.h"
 
@@ -26,6 +26,7 @@ struct sherd_confirmation {
         uint64_t sent, told; /* the generation on its way, and the last one that was answered */
         uint64_t again_ms;
         bool is_asking;
+        bool is_unrecorded; /* it took this node for a copy at another endpoint */
     } peers[SHERD_NODES_MAX];
 };
 

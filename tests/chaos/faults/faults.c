@@ -1,12 +1,12 @@
-#include "tests/chaos/faults.h"
+#include "tests/chaos/faults/faults.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "tests/chaos/dice.h"
-#include "tests/chaos/keepers.h"
-#include "tests/chaos/links.h"
+#include "tests/chaos/faults/keepers.h"
+#include "tests/chaos/faults/links.h"
 #include "tests/chaos/members.h"
 
 enum {
@@ -19,7 +19,7 @@ enum {
     TROUBLE_US = 4 * SECOND_US, /* how long a rebuild is disturbed, before it is let finish */
     WIPE_WAIT_US = 20 * SECOND_US,
     PAUSE_MAX_US = 15 * SECOND_US,
-    NOTICE_MS = 1000, /* a write that does not know of a loss yet is under way (PROTOCOL 9.2) */
+    NOTICE_MS = 1000, /* a write with `ack = quorum` may not know of a loss yet (PROTOCOL 9.2) */
 };
 
 static const struct {
@@ -134,7 +134,7 @@ static bool wait_whole(struct chaos *c)
 static bool begin_wipe(struct faults *f, struct fault *x, struct dice *d, uint32_t *ms)
 {
     struct chaos *c = f->chaos;
-    uint32_t set = pick_hosts(d, all_nodes(c), allowance_losses_max(c));
+    uint32_t set = pick_hosts(d, all_nodes(c), c->m);
 
     *ms = between(d, 1, 4000);
     chaos_say(c, "clients pause, to lose m nodes at once");
@@ -160,7 +160,7 @@ static void start_nodes(struct faults *f, uint32_t set)
     chaos_say(c, "node %s started", show_hosts(set));
 }
 
-/* Enough nodes are there to lose, none is a spare, and k voters acknowledge no write. */
+/* Enough nodes are there to lose, and none is a spare. */
 static bool can_return(const struct chaos *c)
 {
     return c->durable && !c->has_moves && c->m >= 2 && c->k >= c->m;
@@ -227,15 +227,10 @@ static bool begin_return(struct faults *f, struct fault *x, struct dice *d, uint
     c->control->pause = false;
     mark_out(c, first);
     wait_checking(c, between(d, 500, 1500)); /* writes that they miss */
-    pause_clients(c);
-    chaos_say(c, "kill node %s: k are left, and no write may succeed", show_hosts(last));
+    chaos_say(c, "kill node %s: k are left, and take dense writes", show_hosts(last));
     chaos_kill_set(c, last);
-    test_pause_ms(NOTICE_MS);
-    c->control->lacks_redundancy = true;
-    c->control->pause = false;
     wait_checking(c, c->vacate_after_ms + NOTICE_MS);
     pause_clients(c);
-    c->control->lacks_redundancy = false;
     chaos_say(c, "node %s loses its disk, and then the others return", show_hosts(wiped));
     chaos_kill_set(c, wiped);
     chaos_wipe(c, (unsigned)__builtin_ctz(wiped));

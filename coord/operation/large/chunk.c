@@ -1,4 +1,4 @@
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 
 #include "coord/base/assert.h"
 #include "coord/base/bytes.h"

@@ -4,8 +4,8 @@
  * name it again. So once it has been the value and another value has followed, it is *dead*: it can
  * never be the value again, and only downloads that have begun still need its chunks. A node knows
  * this from its own record, without asking anybody. */
-#ifndef SHERD_COORD_OPERATION_UPLOAD_NEWS_H
-#define SHERD_COORD_OPERATION_UPLOAD_NEWS_H
+#ifndef SHERD_COORD_OPERATION_LARGE_UPLOAD_NEWS_H
+#define SHERD_COORD_OPERATION_LARGE_UPLOAD_NEWS_H
 
 #include "coord/base/bytes.h"
 #include "coord/base/record.h"

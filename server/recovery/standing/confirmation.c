@@ -1,13 +1,15 @@
-#include "server/recovery/confirmation.h"
+#include "server/recovery/standing/confirmation.h"
 
 #include <sys/param.h>
 
 #include "client/base/log.h"
 #include "coord/base/bytes.h"
 #include "coord/membership/map_codec.h"
+#include "coord/membership/newcomer.h"
 
 enum {
     OBJECTION_MS = 1000, /* after the start: whoever runs has answered by then */
+    ALONE_MS = 3000,     /* ... and those that a power cut has stopped too have started */
     KEEPER_FIRST_MS = 500,
     WARNING_MS = 5000,
     ASK_AGAIN_MS = 100,
@@ -33,9 +35,13 @@ static void on_answer(void *context, const struct sherd_answer *answer)
     peer->is_asking = false;
     if (!answer || answer->kind != SHERD_HEARD || answer->body.size != sizeof(uint64_t)) return;
     in = sherd_bytes_read(answer->body);
-    sherd_signals_hear_serial(peer->owner->signals, sherd_bytes_take_u64(&in),
+
+    uint64_t heard = sherd_bytes_take_u64(&in);
+
+    sherd_signals_hear_serial(peer->owner->signals, heard,
                               peer->told == 0 ? peer->sent : UINT64_MAX);
     peer->told = peer->sent;
+    peer->is_unrecorded = heard < peer->sent;
 }
 
 static void tell(struct sherd_confirmation *c, const struct sherd_sealed *sealed,
@@ -47,9 +53,14 @@ static void tell(struct sherd_confirmation *c, const struct sherd_sealed *sealed
     struct sherd_request r = {.kind = SHERD_HEARTBEAT, .shard_frame = -1};
     struct sherd_report report;
 
-    if (peer->is_asking || peer->told == serial || t->now_ms < peer->again_ms) return;
+    bool is_dialled = atomic_load(&c->signals->is_dialled);
+    bool has_news = peer->told != serial || (peer->is_unrecorded && is_dialled);
+
+    if (peer->is_asking || !has_news || t->now_ms < peer->again_ms) return;
     report = sealed->report;
     report.serial = serial;
+    if (is_dialled && t->self < sealed->map->node_count) /* however its own file spells that */
+        report.endpoint = sherd_newcomer_hash(sealed->map->nodes[t->self].endpoint);
     r.body = (struct sherd_bytes){body, sherd_report_encode(&report, body, sizeof(body))};
     if (sherd_engine_call(t->engine, node, &r, ASK_TIMEOUT_MS, on_answer, peer) < 0) return;
     peer->sent = serial;
@@ -57,14 +68,18 @@ static void tell(struct sherd_confirmation *c, const struct sherd_sealed *sealed
     peer->again_ms = t->now_ms + ASK_AGAIN_MS;
 }
 
-/* n - q + 1 other voters meet every write quorum. Where a read needs more, as at 4+2, that many are
- * asked for: it costs no availability, and allows for a witness that has lost its own record. */
+/* The others of a read quorum are enough once everybody has had time to object. A store that is an
+ * old copy, beside voters that are all down or have missed its newest generation, is more than m
+ * losses. Before that, enough must answer to meet every write of this node. */
 static bool has_witnesses(const struct sherd_confirmation *c, const struct sherd_partition *p,
-                          uint16_t self)
+                          uint16_t self, bool has_waited)
 {
     struct sherd_quorum quorum = sherd_partition_quorum(p);
-    int others = 0, answered = 0, needed = MAX(quorum.n - quorum.q + 1, quorum.r - 1);
+    int others = 0, answered = 0;
+    int needed = MAX(quorum.r - 1, has_waited ? 0 : quorum.n - MIN(quorum.lenient, quorum.q) + 1);
 
+    if (needed == 0 && quorum.n < sherd_partition_slots(p))
+        needed = 1; /* one loss is known already */
     for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
         uint16_t node = p->node[sherd_slots_first(rest)];
 
@@ -77,17 +92,18 @@ static bool has_witnesses(const struct sherd_confirmation *c, const struct sherd
 
 /* A store without slots may have got some in a later map, so it needs witnesses too. */
 static bool is_witnessed(const struct sherd_confirmation *c, const struct sherd_sealed *sealed,
-                         uint16_t self)
+                         uint16_t self, bool has_waited)
 {
     const struct sherd_map *map = sealed->map;
     bool holds_any = false;
 
     for (uint16_t i = 0; i < map->partition_count; i++) {
         if (map->partitions[i].lost || sherd_sealed_own_slot(sealed, i) < 0) continue;
-        if (!has_witnesses(c, &map->partitions[i], self)) return false;
+        if (!has_witnesses(c, &map->partitions[i], self, has_waited)) return false;
         holds_any = true;
     }
-    return holds_any || map->partitions[0].lost || has_witnesses(c, &map->partitions[0], self);
+    return holds_any || map->partitions[0].lost ||
+           has_witnesses(c, &map->partitions[0], self, has_waited);
 }
 
 static bool may_serve(const struct sherd_confirmation *c, const struct sherd_sealed *sealed,
@@ -99,7 +115,8 @@ static bool may_serve(const struct sherd_confirmation *c, const struct sherd_sea
     if (t->self >= map->node_count || map->nodes[t->self].incarnation != sealed->report.incarnation)
         return false;
     if (!has_waited && !atomic_load(&c->signals->is_answered)) return false;
-    if (c->accepts_older || is_witnessed(c, sealed, t->self)) return true;
+    if (c->accepts_older || is_witnessed(c, sealed, t->self, t->now_ms - c->began_ms >= ALONE_MS))
+        return true;
     return has_waited && atomic_load(&c->signals->is_followed);
 }
 

@@ -1,6 +1,6 @@
-#include "coord/operation/upload_news.h"
+#include "coord/operation/large/upload_news.h"
 
-#include "coord/operation/chunk.h"
+#include "coord/operation/large/chunk.h"
 
 static struct sherd_upload_name upload_of(const struct sherd_entry *e)
 {

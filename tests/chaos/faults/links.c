@@ -1,4 +1,4 @@
-#include "tests/chaos/links.h"
+#include "tests/chaos/faults/links.h"
 
 #include <stdlib.h>
 

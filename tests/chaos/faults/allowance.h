@@ -3,11 +3,11 @@
  * It tracks whether lost state is still being rebuilt, and for how long the keeper may not have
  * heard from some node. A node that is unreachable for too long is marked out, which counts as a
  * loss of its state. */
-#ifndef SHERD_TESTS_CHAOS_ALLOWANCE_H
-#define SHERD_TESTS_CHAOS_ALLOWANCE_H
+#ifndef SHERD_TESTS_CHAOS_FAULTS_ALLOWANCE_H
+#define SHERD_TESTS_CHAOS_FAULTS_ALLOWANCE_H
 
 #include "tests/chaos/cluster.h"
-#include "tests/chaos/fault.h"
+#include "tests/chaos/faults/fault.h"
 
 /* How long an observation of the cluster's health may be relied on. */
 enum { ALLOWANCE_FRESH_US = 2000000 };
@@ -19,9 +19,6 @@ struct allowance {
     uint64_t episode_us; /* Since when the keeper may not have heard some node; 0 if it has. */
     uint64_t silent_us;  /* When the last fault of that episode ends, or ended. */
 };
-
-/* How many nodes may lose their state at once when every value is on all of them. */
-unsigned allowance_losses_max(const struct chaos *c);
 
 /* True if nothing lost is still missing, and so few nodes are not full voters that the cluster
  * would survive losing them as well as one more. */

@@ -1,20 +1,13 @@
-#include "tests/chaos/allowance.h"
+#include "tests/chaos/faults/allowance.h"
 
 enum { SILENCE_MIN_MS = 50 };
-
-unsigned allowance_losses_max(const struct chaos *c)
-{
-    unsigned q = (c->nodes + c->k + 1) / 2;
-
-    return c->m < q - 1 ? c->m : q - 1;
-}
 
 bool allowance_may_lose_one(const struct allowance *a)
 {
     const struct chaos *c = a->chaos;
 
     return !a->losing && c->looked_us + ALLOWANCE_FRESH_US > test_now_us() &&
-           c->weak < (allowance_losses_max(c) > 1 ? 2 : 1);
+           c->weak < (c->m > 1 ? 2 : 1);
 }
 
 void allowance_lose(struct allowance *a, struct fault *x)

@@ -3,8 +3,8 @@
  * A download keeps the chunks of its value from being freed with a lease. The request's key is that
  * of the first chunk, whose holders keep the lease. A LEASE without a body asks whether there is
  * one, and is answered with NACK(locked) if so. */
-#ifndef SHERD_COORD_OPERATION_LEASE_H
-#define SHERD_COORD_OPERATION_LEASE_H
+#ifndef SHERD_COORD_OPERATION_LARGE_LEASE_H
+#define SHERD_COORD_OPERATION_LARGE_LEASE_H
 
 #include "coord/base/bytes.h"
 

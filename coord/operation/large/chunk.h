@@ -3,8 +3,8 @@
  * A value larger than what is written at once lies in chunks, each a value under a key of its own;
  * an entry without shards under the caller's key makes them visible. What is said of keys here is
  * said of them within their namespace (namespace.h). */
-#ifndef SHERD_COORD_OPERATION_CHUNK_H
-#define SHERD_COORD_OPERATION_CHUNK_H
+#ifndef SHERD_COORD_OPERATION_LARGE_CHUNK_H
+#define SHERD_COORD_OPERATION_LARGE_CHUNK_H
 
 #include <sherd/base.h>
 #include <stdbool.h>

@@ -2,11 +2,11 @@
  *
  * A keeper stays dead, paused or cut off until another server has taken its place, and the test
  * fails if none does. A paused one then wakes up as a deposed keeper. */
-#ifndef SHERD_TESTS_CHAOS_KEEPERS_H
-#define SHERD_TESTS_CHAOS_KEEPERS_H
+#ifndef SHERD_TESTS_CHAOS_FAULTS_KEEPERS_H
+#define SHERD_TESTS_CHAOS_FAULTS_KEEPERS_H
 
-#include "tests/chaos/allowance.h"
 #include "tests/chaos/dice.h"
+#include "tests/chaos/faults/allowance.h"
 
 /* Sets x->a to the keeper's node, and `ms` to how long the fault outlasts the takeover. Returns
  * false if no keeper is known, or if that node may not be away for long. */

@@ -1,0 +1,51 @@
+#include "tests/simulation/actors/offer.h"
+
+#include "coord/map/retained.h"
+#include "coord/operation/rebuild.h"
+#include "tests/simulation/actors/engine.h"
+#include "tests/simulation/actors/node.h"
+#include "tests/simulation/network.h"
+
+/* Returns whether the holder still lacks a remnant that this node has. */
+static bool offer_key(struct sim_node *n, struct sim_node *holder, uint8_t key)
+{
+    struct sim_cluster *c = n->cluster;
+    const struct sherd_partition_state *mine = &n->states[sim_partition_of(c, key)];
+    const struct sherd_record *own = &n->cells[key].record, *other = &holder->cells[key].record;
+
+    for (int i = other->count != 0 && other->entries[0].committed ? own->count : 0; i-- > 0;) {
+        const struct sherd_entry *e = &own->entries[i];
+
+        if (!e->has_shard || !sherd_meta_is_remnant(&e->meta, &other->entries[0].meta) ||
+            sherd_ballot_compare(e->ballot, other->entries[0].ballot) >= 0)
+            continue;
+
+        struct sherd_request r = sherd_rebuild_offer_of(sim_key_bytes(c, key), e);
+        struct sherd_envelope envelope = sim_client_envelope(&n->daemon, holder->id);
+
+        r.slot = sherd_retained_slot(mine->retained);
+        r.epoch = mine->epoch;
+        sim_send_request(c, n->daemon.address, holder->id, &envelope, &r);
+        return true;
+    }
+    if (other->count > 1 && sherd_meta_is_remnant(&other->entries[0].meta, &other->entries[1].meta))
+        holder->cells[key].repair = true;
+    return false;
+}
+
+void sim_offer_look(struct sim_node *n, uint16_t index)
+{
+    struct sim_cluster *c = n->cluster;
+    const struct sherd_partition *p = &n->map->map->partitions[index];
+
+    if (!sherd_partitions_only_retains(&n->all, index, p->epoch) ||
+        !sherd_retained_is_surplus(p, n->id))
+        return;
+
+    struct sim_node *holder = &c->node[p->node[sherd_retained_slot(n->states[index].retained)]];
+    bool is_pending = !holder->up || c->network.cut_until_us[holder->id][n->id] > c->world.now_us;
+
+    for (uint8_t key = 0; key < c->names && !is_pending; key++)
+        is_pending = sim_partition_of(c, key) == index && offer_key(n, holder, key);
+    if (!is_pending) sim_node_forget(n, index);
+}

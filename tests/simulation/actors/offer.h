@@ -1,0 +1,9 @@
+/* offer.h - as server/recovery/standing/offer.c, but it looks at the records instead of asking. */
+#ifndef SHERD_TESTS_SIMULATION_ACTORS_OFFER_H
+#define SHERD_TESTS_SIMULATION_ACTORS_OFFER_H
+
+#include "tests/simulation/cluster.h"
+
+void sim_offer_look(struct sim_node *n, uint16_t index);
+
+#endif
