@@ -83,9 +83,22 @@ static void expect_it(int c)
     settle();
 }
 
+/* Whether the PREPARE that is about to be sent follows no promises: their answers would be here. */
+static int is_conditional(const struct op *o) { return o->kind == CAS && o->heard == 0; }
+
+/* Whether it may leave voter i out. No code of up to four nodes can spare two. */
+static int can_spare(int c, int i)
+{
+    struct op *o = op(c);
+    int least = is_conditional(o) ? f_of(o->ce) : q_of(o->ce);
+
+    return has(voters(o->ce), i) && nv(o->ce) > least;
+}
+
 static void send_prepare(struct op *o)
 {
-    now.pend[o->b] = holders();
+    now.dead[o->b] = now.out[o->b];
+    now.pend[o->b] = holders() & ~now.out[o->b];
     now.lst |= 1 << o->b;
     now.lsa |= 1 << o->b;
     settle();
@@ -107,18 +120,22 @@ static void send_commit(const struct op *o, int b)
     now.cep[b] = o->ce;
 }
 
-static int need_of(const struct op *o) { return has(now.cond, o->b) ? f_of(o->ce) : q_of(o->ce); }
-
 static int is_complete(int c)
 {
-    return count(now.acks[op(c)->b] & counted(op(c)->ce)) >= need_of(op(c));
+    int b = op(c)->b;
+
+#ifdef BREAK_count_learners
+    return count(now.acks[b]) >= need_of(b);
+#else
+    return count(now.acks[b] & members_of(b)) >= need_of(b);
+#endif
 }
 
 static int is_outvoted(int c)
 {
-    struct op *o = op(c);
+    int b = op(c)->b;
 
-    return nv(o->ce) - count(now.dead[o->b] & voters(o->ce)) < need_of(o);
+    return count(members_of(b) & ~now.dead[b]) < need_of(b);
 }
 
 static void send_abort(int c, int outvoted)
@@ -134,15 +151,18 @@ static void send_abort(int c, int outvoted)
 
 static int is_proved_dead(int c)
 {
+    int b = op(c)->b, k = k_of(b), q = q_of(op(c)->ce);
+
 #ifdef BREAK_dead_too_soon
-    int few = 2 * q_of(op(c)->ce) - nv(op(c)->ce);
-#else
-    int few = SHARDS;
+    q--;
 #endif
-    return count(holders() & ~now.dead[op(c)->b]) < few;
+#ifdef BREAK_dead_ignores_density
+    k = SHARDS;
+#endif
+    return count(holders() & ~now.dead[b]) < k || count(members_of(b) & now.dead[b]) >= q;
 }
 
-static void begin_write(int c, int conditional)
+static void begin_write(int c)
 {
     struct op *o = op(c);
 
@@ -154,7 +174,7 @@ static void begin_write(int c, int conditional)
         now.iscas |= 1 << o->b;
         now.exp[o->b] = o->expect;
     }
-    if (conditional) now.cond |= 1 << o->b;
+    if (is_conditional(o)) now.cond |= 1 << o->b;
     forget(o);
     send_prepare(o);
 }
@@ -213,6 +233,19 @@ static void on_promised(int c)
     settle();
 }
 
+/* With RECODE, a get is a repair too: it proposes a dense value again. */
+static int can_recode(int c)
+{
+#ifdef RECODE
+    struct op *o = op(c);
+
+    return o->kind == GET && o->vd == COMPLETE && o->seen != 0 && k_of(o->seen) < SHARDS &&
+           !has(now.tomb, now.ver[o->seen]) && voters(o->ce) == holders();
+#else
+    return 0;
+#endif
+}
+
 static int is_clean(int c)
 {
     struct op *o = op(c);
@@ -221,7 +254,7 @@ static int is_clean(int c)
 #ifdef BREAK_no_burial
     needs_burial = 0;
 #endif
-    return o->vd == COMPLETE && !o->abv && !needs_burial;
+    return o->vd == COMPLETE && !o->abv && !needs_burial && !can_recode(c);
 }
 
 static void propose(int c)

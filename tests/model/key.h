@@ -5,6 +5,7 @@
 #define CLIENTS (SETS + CASES + CASPS + GETS)
 enum { WAIT, COMPLETE, POSSIBLE, SKIP, UNCLEAR };
 enum { SET = 1, CAS, CASP, GET };
+enum { PARITY = NODES - SHARDS };
 
 #ifdef WIPE
 enum { WIPED = NODES - 1 };
@@ -29,29 +30,53 @@ static int count(int set) { return __builtin_popcount(set); }
 static int top(int set) { return set ? 31 - __builtin_clz(set) : 0; }
 static int max_of(int a, int b) { return a > b ? a : b; }
 static int min_of(int a, int b) { return a < b ? a : b; }
+static int clamp(int size, int least, int most) { return min_of(max_of(size, least), most); }
 static int holders(void) { return (1 << NODES) - 1; }
 static int val(int version) { return has(now.tomb, version) ? 0 : version; }
 static int serves(int i, int epoch) { return now.nep[i] == epoch && now.live >= epoch; }
 
 /* quorum.h */
 static int nv(int epoch) { return count(voters(epoch)); }
-static int q_of(int epoch) { return (nv(epoch) + SHARDS + 1) / 2; }
-static int r_of(int epoch) { return max_of(SHARDS, nv(epoch) - q_of(epoch) + 1); }
-static int f_of(int epoch)
+static int lenient_of(int epoch) { return (nv(epoch) + SHARDS + 1) / 2; }
+static int r_of(int epoch) { return clamp(nv(epoch) - lenient_of(epoch) + 1, SHARDS, nv(epoch)); }
+
+static int q_of(int epoch)
 {
-#ifdef BREAK_slow_fast
-    return q_of(epoch);
+#ifdef BREAK_q_one_few
+    return clamp(PARITY, SHARDS, nv(epoch));
 #else
-    return max_of(q_of(epoch), 2 * (nv(epoch) - q_of(epoch)) + 1);
+    return clamp(PARITY + 1, SHARDS, nv(epoch));
 #endif
 }
 
-static int counted(int epoch)
+static int f_of(int epoch)
 {
-#ifdef BREAK_count_learners
-    return holders();
+    int f = clamp(nv(epoch) - q_of(epoch) + PARITY + 1, q_of(epoch), nv(epoch));
+
+#ifdef BREAK_f_one_few
+    f = max_of(f - 1, q_of(epoch));
+#endif
+    return f;
+}
+
+/* members.c, choose.h */
+static int members_of(int b) { return voters(epoch_of(b)) & ~now.out[b]; }
+
+static int k_of(int b)
+{
+#ifdef BREAK_dense_keeps_k
+    return SHARDS;
 #else
-    return voters(epoch);
+    return max_of(1, count(members_of(b)) - PARITY);
+#endif
+}
+
+static int need_of(int b)
+{
+#ifdef BREAK_complete_without_a_member
+    return q_of(epoch_of(b));
+#else
+    return count(members_of(b));
 #endif
 }
 
@@ -146,7 +171,8 @@ static unsigned long long column(int i)
     key = key * 257 + now.nshown[i];
     for (int b = 1; b <= BALLOTS; b++)
         key = key * 0x9E3779B97F4A7C15ull + has(now.pend[b], i) + 2 * has(now.cpend[b], i) +
-              4 * has(now.apend[b], i) + 8 * has(now.acks[b], i) + 16 * has(now.dead[b], i);
+              4 * has(now.apend[b], i) + 8 * has(now.acks[b], i) + 16 * has(now.dead[b], i) +
+              32 * has(now.out[b], i);
     for (int c = 0; c <= CLIENTS; c++) {
         key = key * 0x9E3779B97F4A7C15ull + has(now.cl[c].heard, i);
         for (int b = 1; b <= BALLOTS; b++)
@@ -184,6 +210,7 @@ static void swap_nodes(int i)
         swap_bits(&now.apend[b], i);
         swap_bits(&now.acks[b], i);
         swap_bits(&now.dead[b], i);
+        swap_bits(&now.out[b], i);
     }
     for (int c = 0; c <= CLIENTS; c++) {
         swap_bits(&now.cl[c].heard, i);
@@ -192,11 +219,25 @@ static void swap_nodes(int i)
     }
 }
 
+/* Whether anybody can still ask who the members of b are. */
+static int is_remembered(int b)
+{
+    int traces = now.pend[b] | has(now.lst, b);
+
+    for (int i = 0; i < NODES; i++)
+        traces |= has(now.nhold[i], b);
+    for (int c = 0; c <= CLIENTS; c++)
+        traces |= now.cl[c].fh[b];
+    return traces != 0;
+}
+
 /* Nodes are alike, but for the one that is wiped: of all orders of them, one stands for all. */
 static void settle(void)
 {
     for (int i = 0; i < NODES; i++)
         tidy(i);
+    for (int b = 1; b <= BALLOTS; b++)
+        if (now.out[b] && !is_remembered(b)) now.out[b] = 0;
 #ifndef NOSYM
 #ifdef WIPE
     int alike = NODES - 1;
@@ -305,69 +346,72 @@ static void forget(struct op *o)
         o->fh[b] = 0;
 }
 
-static int is_fresh(const struct op *o, int since)
+/* `current` is the epoch that needs a read quorum. Of older ones, one member of each write will do. */
+static int is_fresh(const struct op *o, int current, int since)
 {
 #ifdef BREAK_forget_old_epochs
     since = o->ce;
 #endif
     for (int x = max_of(since, 1); x <= o->ce; x++)
-        if (count(o->heard & same(o->ce, x)) < (x == o->ce ? r_of(x) : nv(x) - q_of(x) + 1))
+        if (count(o->heard & same(o->ce, x)) < (x == current ? r_of(x) : nv(x) - q_of(x) + 1))
             return 0;
     return 1;
 }
 
-static int standing(const struct op *o, int b)
+static int standing(const struct op *o, int current, int b)
 {
-    int x = epoch_of(b), heard = o->heard & same(o->ce, x);
-    int need = has(now.cond, b) ? f_of(x) : q_of(x);
-    int held = count(o->fh[b] & heard), unknown = nv(x) - count(heard);
+    int x = epoch_of(b), heard = o->heard & same(o->ce, x), members = members_of(b);
+    int held = count(members & heard & o->fh[b]), unknown = count(members & ~heard);
 
 #ifdef BREAK_count_learners
     held = count(o->fh[b]);
 #endif
 #ifdef BREAK_old_epoch_all_heard
-    unknown = count(voters(o->ce) & ~o->heard);
+    unknown = count(members & voters(o->ce) & ~o->heard);
 #endif
-    if (has(o->fcom, b)) return is_fresh(o, x) ? COMPLETE : UNCLEAR;
-    if (held + unknown < need) return SKIP;
-    if (!is_fresh(o, x)) return UNCLEAR;
-    if (held >= need) return COMPLETE;
+    if (x < current && !(o->fh[b] & voters(o->ce))) return SKIP;
+    if (has(o->fcom, b)) return is_fresh(o, current, x) ? COMPLETE : UNCLEAR;
+    if (held + unknown < need_of(b)) return SKIP;
+    if (!is_fresh(o, current, x)) return UNCLEAR;
+    if (held >= need_of(b)) return COMPLETE;
 #ifdef BREAK_ignore_pending
     return SKIP;
 #endif
 #ifndef BREAK_guess_conditional
-    if (has(now.cond, b) && nv(x) - q_of(x) + unknown >= need) return UNCLEAR;
+    if (has(now.cond, b) && nv(x) - held >= q_of(x)) return UNCLEAR;
 #endif
     return POSSIBLE;
 }
 
-static void choose(struct op *o)
+static void choose_in(struct op *o, int current)
 {
     int b = BALLOTS, how = SKIP, shards = 0;
 
     o->vd = WAIT;
     o->seen = o->abv = o->stl = 0;
-    if (!is_fresh(o, o->ce)) return;
+    if (!is_fresh(o, current, o->ce)) return;
     for (; b > 0; b--) {
         if (!o->fh[b]) continue;
-        how = standing(o, b);
+        how = standing(o, current, b);
         if (how != SKIP) break;
         o->abv = 1;
     }
     o->seen = b;
     if (b == 0) {
-        if (is_fresh(o, 0)) o->vd = COMPLETE;
+        if (is_fresh(o, current, 0)) o->vd = COMPLETE;
         return;
     }
     if (how == UNCLEAR) return;
     for (int x = 1; x <= BALLOTS; x++)
-        if (now.ver[x] == now.ver[b]) shards |= o->fh[x];
-    if (count(shards) < SHARDS && !has(now.tomb, now.ver[b])) return;
+        if (now.ver[x] == now.ver[b] && k_of(x) == k_of(b)) shards |= o->fh[x];
+    if (count(shards) < k_of(b) && !has(now.tomb, now.ver[b])) return;
     o->vd = how;
     while (how != COMPLETE && --b > 0)
-        if (o->fh[b]) how = standing(o, b);
+        if (o->fh[b]) how = standing(o, current, b);
     if (how == COMPLETE) o->stl = b;
 }
+
+static void choose(struct op *o) { choose_in(o, o->ce); }
 
 #include "client.h"
 
@@ -377,6 +421,7 @@ static void lose(void)
 {
     now.nprom[WIPED] = now.nref[WIPED] = 0;
     now.nhold[WIPED] = now.ncom[WIPED] = now.nshown[WIPED] = 0;
+    now.wiped = 1 << WIPED;
 #ifndef BREAK_same_epoch_rejoin
     now.nep[WIPED] = 0;
     now.mep = 2;
@@ -461,7 +506,8 @@ static void rebuild(void)
 }
 #endif
 
-/* --- The auditor: whoever finishes now, hearing just these nodes. */
+/* --- The auditor: all but these nodes are down or wiped now, the keeper marks them out, and
+ * somebody reads in the epoch that follows. */
 #ifdef AUDIT
 static void audit_with(int nodes)
 {
@@ -471,13 +517,12 @@ static void audit_with(int nodes)
     memset(&o, 0, sizeof(o));
     o.ce = now.mep;
     for (int i = 0; i < NODES; i++)
-        if (has(nodes, i) && serves(i, o.ce)) fold(&o, i);
-    if (count(o.heard & voters(o.ce)) < q_of(o.ce)) return;
-    choose(&o);
-#ifndef WIPE
-    if (o.vd == WAIT) now.bad = 4; /* not decided */
-#endif
-    if (o.vd == WAIT) return;
+        if (has(nodes, i)) fold(&o, i);
+    choose_in(&o, o.ce + 1);
+    if (o.vd == WAIT) {
+        if (NODES - count(nodes & ~now.wiped) <= PARITY) now.bad = 4; /* not readable */
+        return;
+    }
     memcpy(aft, now.aft, sizeof(aft));
     memcpy(bw, now.bw, sizeof(bw));
     order(o.seen ? val(now.ver[o.seen]) : 0, now.done);
@@ -489,7 +534,7 @@ static void audit_with(int nodes)
 static void audit(void)
 {
     for (int nodes = 1; nodes < 1 << NODES; nodes++)
-        if (count(nodes) >= q_of(1) || now.mep > 1) audit_with(nodes);
+        if (count(nodes) >= SHARDS) audit_with(nodes);
 }
 #endif
 
@@ -513,6 +558,11 @@ static void audit(void)
 #define IS_WRITE_AT    is_write_at(WHO)
 #define IS_CLEAN       (!is_write_at(WHO) && is_clean(WHO))
 #define IS_DIRTY       (!is_write_at(WHO) && !is_clean(WHO))
+#define CAN_RECODE     can_recode(WHO)
+#define CAN_SPARE_0    can_spare(WHO, 0)
+#define CAN_SPARE_1    can_spare(WHO, 1)
+#define CAN_SPARE_2    can_spare(WHO, 2)
+#define CAN_SPARE_3    can_spare(WHO, 3)
 #define CAN_READ_0     can_read(WHO, 0)
 #define CAN_PROMISE_0  can_promise(WHO, 0)
 #define CAN_LIST_0     can_list(0)

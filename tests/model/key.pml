@@ -2,13 +2,14 @@
  *
  * Processes and choices are Promela; what a step computes is C (key.h), which has a counterpart in
  * coord/ for every function. Macros choose the configuration; run.sh names them:
- *   NODES, SHARDS            the code: NODES nodes, any SHARDS shards rebuild a value
+ *   NODES, SHARDS            the code: NODES nodes, any SHARDS shards rebuild a value that all hold
  *   BALLOTS               ballots 1..BALLOTS; B1, B2: the last of epoch 1 and of epoch 2 (WIPE)
  *   SETS CASES CASPS GETS   how many clients of each kind: set, compare-and-set at once,
  *                   compare-and-set by PROMISE first, get
  *   TRIES           attempts of a set or a compare-and-set; ROUNDS: of a Finish; REREADS: of a get
  *   WIPE            node NODES-1 loses its state once, at any time
- *   AUDIT           in every state: whoever finishes now, with any q nodes, decides rightly
+ *   RECODE          a get that finds a dense value may propose it again, as a repair does
+ *   AUDIT           in every state: with any NODES - SHARDS nodes lost, the key reads rightly
  *   NOSYM           nodes keep their places (else states that differ in their order are one)
  *   BREAK_x         a planted mistake
  *
@@ -33,6 +34,7 @@ byte nep[NODES];                       /* epoch sealed into; 0: new memory, no m
 
 /* What a ballot carries, the same to every node. */
 byte ver[BALLOTS + 1], exp[BALLOTS + 1]; /* version; what is expected, or a Finish chose */
+byte out[BALLOTS + 1];                   /* the voters that are not its members */
 byte used, cond, oneshot, outv, tomb; /* sets of ballots; tomb: versions without a value */
 
 /* Messages on their way: bit i of x[b] is the one to node i. Nothing forces them to arrive. */
@@ -51,6 +53,7 @@ byte gone;          /* versions of which "nothing changed" was said */
 byte iscas;         /* versions written by a compare-and-set, over exp[version] */
 byte aft[BALLOTS + 1];    /* versions that must come after this one */
 byte bw[BALLOTS + 1];     /* what was done when the write of this version began */
+byte wiped;         /* nodes that have lost their state */
 byte running = CLIENTS;
 byte bad;           /* a step found a violation */
 
@@ -116,6 +119,16 @@ inline send_abort()
 #define EACH(x) x(0) x(1) x(2)
 #endif
 
+/* members.c. Why a voter is left out does not matter: any may be, if enough remain. */
+#define SPARE(i) :: c_expr { CAN_SPARE_##i } -> out[ME.b] = 1 << i
+inline name_members()
+{
+    if
+    EACH(SPARE)
+    :: true
+    fi
+}
+
 proctype client(byte me)
 {
     atomic {
@@ -133,6 +146,7 @@ reading: /* reader.c, coord/operation/read.c */
     :: atomic { ME.vd == COMPLETE && ME.kind == GET -> DO(return_value(Pclient->me)); goto over }
     :: atomic { ME.vd == COMPLETE && ME.kind != GET ->
             c_code { expect_it(Pclient->me); }; goto writing }
+    :: atomic { c_expr { CAN_RECODE } -> goto promising }
     :: atomic { ME.vd == POSSIBLE -> goto promising }
     :: d_step { ME.rereads > 0 && c_expr { MAY_REREAD } ->
             ME.rereads--; c_code { forget(&now.cl[Pclient->me]); } }
@@ -151,7 +165,7 @@ writing: /* coord/operation/write.c */
         if
         :: ME.b == 0 -> goto over
         :: ME.b != 0 && ME.kind == CASP -> c_code { send_promise(Pclient->me, 1); }; goto asked
-        :: else -> c_code { begin_write(Pclient->me, now.cl[Pclient->me].kind == 2); }
+        :: else -> name_members(); c_code { begin_write(Pclient->me); }
         fi
     };
 waiting: /* writer.c */
@@ -197,10 +211,9 @@ asked:
     atomic {
         c_code { on_promised(Pclient->me); };
         if
-        :: c_expr { IS_WRITE_AT } -> c_code { begin_write(WHO, 0); }; goto waiting
+        :: c_expr { IS_WRITE_AT } -> name_members(); c_code { begin_write(WHO); }; goto waiting
         :: c_expr { IS_CLEAN } -> goto decided
-        :: c_expr { IS_DIRTY } ->
-            c_code { propose(Pclient->me); }
+        :: c_expr { IS_DIRTY } -> name_members(); c_code { propose(Pclient->me); }
         fi
     };
     if

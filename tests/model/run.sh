@@ -132,6 +132,7 @@ config() {
 
 mistake() {
     name=mistake-$1
+    optimize=0
     breaks=
     for b in $(echo "$1" | tr , ' '); do breaks="$breaks -DBREAK_$b"; done
     shift
@@ -151,19 +152,21 @@ mistake() {
 mkdir -p "$work" && : >"$work/passed" || exit 2
 printf '%-26s %10s %11s %6s %5s\n' configuration states transitions depth s
 begin config writer 1+2 2 1000 -DAUDIT
-begin config writers2 1+2 2 2000 -DAUDIT
+begin config 2+1-writer 2+1 2 1000 -DAUDIT
 begin config writer+reader 1+2 2 1001 -DAUDIT
 begin config writer+wipe 1+2 2 1000 -DAUDIT -DWIPE -DB1=1 -DB2=2
 begin config 2+1-writer+wipe 2+1 2 1000 -DAUDIT -DWIPE -DB1=1 -DB2=2
 if [ $long = yes ]; then
+    begin config writers2 1+2 2 2000 -DAUDIT
     begin config writer-retry 1+2 3 1000 -DAUDIT -DTRIES=2
     begin config writer+cas 1+2 2 1100 -DAUDIT
     begin config writer+casp 1+2 2 1010 -DAUDIT
     begin config writer+reader-ends 1+2 2 1001 -DREREADS=1
     begin config writers2+reader 1+2 2 2001 -DAUDIT
     begin config 2+1-writers2 2+1 2 2000 -DAUDIT
-    begin config 2+1-writer+reader 2+1 2 1001 -DAUDIT
+    begin config 2+1-writer+repair 2+1 2 1001 -DAUDIT -DRECODE
     begin config 2+1-writer+cas 2+1 2 1100 -DAUDIT
+    begin config 2+1-writer+casp 2+1 2 1010 -DAUDIT
     begin config 2+2-writer 2+2 2 1000 -DAUDIT
     begin config 2+2-writers2 2+2 2 2000 -DAUDIT
     begin config writer+reader+wipe-1 1+2 1 1001 -DAUDIT -DWIPE -DB1=1 -DB2=1
@@ -173,21 +176,26 @@ fi
 
 wait
 printf '\n%-34s\n' 'planted mistakes'
-begin mistake forget_promise 1+2 2 1001 -DAUDIT
+begin mistake forget_promise 2+1 2 1001 -DAUDIT
 begin mistake forget_shown 1+2 2 1001 -DAUDIT
-begin mistake retry_without_abort 1+2 2 1000 -DAUDIT -DTRIES=2
+begin mistake dense_keeps_k 2+1 1 1000 -DAUDIT
 begin mistake same_epoch_rejoin 1+2 2 1000 -DAUDIT -DWIPE -DB1=2 -DB2=2
-begin mistake dead_too_soon 2+1 2 1000 -DAUDIT -DWIPE -DB1=1 -DB2=2
+begin mistake dead_too_soon 1+2 2 1000 -DAUDIT
 if [ $long = yes ]; then
+    begin mistake retry_without_abort 1+2 2 1000 -DAUDIT -DTRIES=2
+    begin mistake complete_without_a_member 2+1 1 1000 -DAUDIT
+    begin mistake q_one_few 1+2 1 1000 -DAUDIT
+    begin mistake f_one_few 2+1 1 0100 -DAUDIT
+    begin mistake dead_ignores_density 2+1 1 1000 -DAUDIT
     begin mistake ignore_pending 1+2 2 1001 -DAUDIT
     begin mistake accept_stale 1+2 2 2000 -DAUDIT
     begin mistake forget_exposure 1+2 2 1001 -DAUDIT
     begin mistake no_expect 1+2 2 1100 -DAUDIT
-    begin mistake slow_fast,guess_conditional 1+2 2 1100 -DAUDIT
-    begin mistake no_burial 1+2 2 1000 -DAUDIT
+    begin mistake f_one_few,guess_conditional 2+1 2 1100 -DAUDIT
+    begin mistake no_burial 2+1 2 1000 -DAUDIT
     begin mistake count_learners 1+2 2 1000 -DAUDIT -DWIPE -DB1=1 -DB2=2
     begin mistake old_epoch_all_heard 1+2 2 1000 -DAUDIT -DWIPE -DB1=1 -DB2=2
-    begin mistake forget_old_epochs 1+2 1 1001 -DAUDIT -DWIPE -DB1=1 -DB2=1
+    begin mistake forget_old_epochs 2+1 1 1001 -DAUDIT -DWIPE -DB1=1 -DB2=1
 fi
 wait
 passed=$(wc -l <"$work/passed")
