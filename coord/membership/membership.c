@@ -136,10 +136,12 @@ static void pass_time(struct sherd_membership *m, uint64_t now_ms)
         sealed += alive && m->members[i].map_version == m->map->version;
     }
     m->is_sealed = 2 * sealed > known;
-    if (2 * heard <= known || passed_ms == 0) return;
+    if (2 * heard < known || passed_ms == 0) return;
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        m->members[i].down_ms += passed_ms; /* half may be most of a partition that needs this */
+    if (2 * heard == known) return;
     for (uint16_t i = 0; i < m->map->node_count; i++) {
         if (!sherd_member_is_starting(&m->members[i], now_ms)) m->members[i].silent_ms += passed_ms;
-        m->members[i].down_ms += passed_ms;
         if (sherd_member_is_alive(&m->members[i], now_ms)) m->members[i].starts.ran_ms += passed_ms;
         if (is_behind(m, i)) m->members[i].behind_ms += passed_ms;
         if (m->members[i].refuses) m->members[i].refuses_ms += passed_ms;

@@ -14,6 +14,8 @@ struct scene {
     unsigned remaining;               /* how many do */
     unsigned takers[SHERD_POOLS_MAX]; /* of those, how many can be given a slot */
     bool marks_out;
+    bool frees_writes; /* it marks out those that writes cannot wait for: half of the nodes do for
+                          that */
 };
 
 /* The holders of one partition, as slot sets. */
@@ -122,11 +124,13 @@ static void judge_partition(const struct scene *s, const struct sherd_namespace 
     enum sherd_fate later = at_once;
     unsigned rebuilt = sherd_slots_count(h.chosen & h.gone);
 
-    if (at_once != SHERD_FATE_LOST && s->marks_out && can_mark_out(s, p, &h)) {
+    if (at_once != SHERD_FATE_LOST &&
+        (at_once == SHERD_FATE_READ_ONLY ? s->frees_writes : s->marks_out) &&
+        can_mark_out(s, p, &h)) {
         unsigned voters = sherd_slots_count(sherd_partition_holders(p) & ~h.absent) + h.spares;
 
         later = voters >= sherd_namespace_min_shards(ns) ? SHERD_FATE_WORKS : SHERD_FATE_READ_ONLY;
-        rebuilt = MAX(rebuilt, MIN(sherd_slots_count(h.chosen), h.spares));
+        if (s->marks_out) rebuilt = MAX(rebuilt, MIN(sherd_slots_count(h.chosen), h.spares));
     }
     if (at_once == SHERD_FATE_READ_ONLY && later == SHERD_FATE_WORKS) {
         at_once = SHERD_FATE_WORKS; /* the keeper acts before a write's default timeout */
@@ -172,6 +176,7 @@ void sherd_forecast(const struct sherd_survey *survey, const struct sherd_whatif
         out->has_keeper |= s.remains[i] && question->can_be_keeper[i];
     }
     out->marks_out = s.marks_out = out->has_keeper && s.remaining > missed;
+    s.frees_writes = out->has_keeper && s.remaining >= missed;
     for (uint16_t place = 0; place < map->namespaces.count; place++) {
         if (map->namespaces.list[place].k == 0) continue;
 

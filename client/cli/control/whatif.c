@@ -86,7 +86,7 @@ static void print_text(const struct report_forecast *f)
     if (!r->has_keeper)
         puts("no server could be the keeper, so no node would be marked out or rebuilt meanwhile");
     else if (!r->marks_out)
-        puts("the keeper would hear at most half of the nodes, so it would mark none out");
+        puts("the keeper would hear at most half of the nodes, so it would rebuild nothing");
     if (r->namespace_count > 1 && r->namespaces[0].at_once != SHERD_FATE_WORKS)
         puts("transactions of several keys need 'default' to be writable, in every namespace");
 }

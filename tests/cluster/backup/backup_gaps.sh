@@ -20,7 +20,7 @@ expect 0 sherd -n conf get colour;           prints red
 expect 0 sherd cluster down --dir "$cluster" --purge
 cluster=
 
-echo '== a value on five of six nodes loses two more shards'
+echo '== a value on five of six nodes loses three more shards'
 cluster_up --nodes 6 --code 4+2 --store disk
 expect 0 sherd restore "$work/raft";         notes 'not kept by Raft'
 expect 0 sherd -n conf attrs colour;         prints ann
@@ -28,6 +28,7 @@ until_it_prints '6 of 6 shards held' sherd set kept v
 node kill 5
 expect 0 sherd set gone v --timeout 30s
 for number in 0 3 4; do node kill $number; done
+rot 3
 node wipe 1
 node wipe 2
 expect 0 sherd cluster start --dir "$cluster"

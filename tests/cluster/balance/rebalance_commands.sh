@@ -22,7 +22,7 @@ expect 0 sherd whatif stop --zone zone-0 --timeout 5000
 prints 'nodes stopped: 0, 3'
 expect 0 sherd whatif lose 1 --json --timeout 5000
 is_near rebuilt_bytes 1000000 # a copy of each value
-expect 5 sherd whatif lose '1, 2' --timeout 5000
+expect 5 sherd whatif lose '0, 1, 2' --timeout 5000
 prints 'not safe: data would be lost'
 expect 1 sherd whatif stop 4
 says 'no such node'

@@ -51,9 +51,10 @@ predict() {
     python3 -c '
 import json, sys
 for ns in json.load(sys.stdin)["namespaces"]:
-    print(ns["name"], ns["at_once"], ns["later"])' <"$work/forecast" >"$work/fates"
+    waits = ns["pauses"] and ns["at_once"] == "works"
+    print(ns["name"], "pauses" if waits else ns["at_once"], ns["later"])' <"$work/forecast" >"$work/fates"
     [ "$(cut -d ' ' -f 1 "$work/fates")" = "$names" ] || fail "a namespace is not judged"
-    if grep -qv ' works works$' "$work/fates"; then wanted=5; else wanted=0; fi
+    if grep -Eqv ' (works|pauses) works$' "$work/fates"; then wanted=5; else wanted=0; fi
     [ $code -eq $wanted ] || fail "exit code $code for $(cat "$work/forecast")"
     echo "== $1 $2: $(tr '\n' ';' <"$work/fates")"
 }
@@ -65,13 +66,13 @@ observe() {
     for name in $names; do
         case $(fate_of "$name" "$1") in
         works) until_it_works can_write "$name" 5000; until_it_works can_read "$name" 5000 ;;
-        read_only) until_it_works can_read "$name" 5000 ;;
+        read_only | pauses) until_it_works can_read "$name" 5000 ;;
         esac
     done
     : >"$work/surprises"
     for name in $names; do
         case $(fate_of "$name" "$1") in
-        read_only) ! can_write "$name" 700 || echo "$name can be written" ;;
+        read_only | pauses) ! can_write "$name" 700 || echo "$name can be written" ;;
         unreadable | lost) ! can_read "$name" 700 || echo "$name can be read" ;;
         esac >>"$work/surprises" &
     done

@@ -6,11 +6,14 @@ needs_hooks
 
 set_both() { printf 'set a %s\nset b %s\ncommit\n' "$1" "$1" | sherd txn --timeout 30000; }
 
-leave_three_shards() { # VALUE
+leave_two_shards() { # VALUE
     node kill 3
     dies_at before_commit set_both "$1"
     node kill 4
     node kill 5
+    node kill 1
+    rot 1
+    node start 1
     node start 3
     keeper_waits 1000
     status_says '"audits":{"wanted":0,"failed":[1-3]},.*"vacant":25[3-5],' --json
@@ -24,12 +27,11 @@ both_give() { # CODE [VALUE]
 }
 
 cluster_up --one-keeper --nodes 6 --code 4+2 --store lmdb
-expect 0 sherd ns set default --min-shards 4 --timeout 30000 # it is written with four nodes
 keeper_waits 600000
 expect 0 set_both first
 
 echo '== nothing of it is lost when the two are back'
-leave_three_shards second
+leave_two_shards second
 keeper_waits 600000
 node start 4
 node start 5
@@ -37,7 +39,7 @@ expect 0 sherd status --wait 60
 both_give 0 second
 
 echo '== an operator does without them: it is LOST, and what it replaced does not return'
-leave_three_shards third
+leave_two_shards third
 accept_loss_until '"audits":{"wanted":0,"failed":0}'
 status_says '"vacant":256,' --json
 both_give 7

@@ -7,7 +7,8 @@ import tempfile
 import threading
 
 from rig import (CLUSTER, FAILED, LOST, NOT_FOUND, REFUSED, SHERD, UNCERTAIN, URL, counter, create,
-                 gets, is_down, is_open, nodes, on, pool, puts, run, run_part, sherd, until, values)
+                 gets, is_down, is_open, nodes, on, pool, puts, rot, run, run_part, sherd, until,
+                 values)
 
 
 def during_fetch(ns, key, *command):
@@ -206,7 +207,7 @@ def stop():
 
 
 def lost():
-    """Values on five of six nodes lose two more shards."""
+    """Values on five of six nodes lose three more shards."""
     for mode in ("none", "through"):
         sherd("ns", "create", mode, "--origin", URL, "--write", mode)
     sherd("status", "--wait", "60")
@@ -218,6 +219,7 @@ def lost():
     on("through", "set", "count", "41")
     nodes("kill", 0, 3, 4)
     nodes("wipe", 1, 2)
+    rot(3)
     sherd("cluster", "start", "--dir", CLUSTER)
     until(lambda: b'"lost_values_exact":true,"lost_values":4,' in run("status", "--json").stdout)
 

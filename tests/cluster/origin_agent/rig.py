@@ -5,6 +5,7 @@ The test's arguments are SHERD CLUSTER PART.
 import contextlib
 import http.server
 import json
+import os
 import subprocess
 import sys
 import threading
@@ -108,6 +109,12 @@ def counter(name):
 def nodes(verb, *numbers):
     for done in [pool.submit(sherd, "cluster", verb, str(n), "--dir", CLUSTER) for n in numbers]:
         done.result()
+
+
+def rot(node):
+    """The node is not running, and loses its shards of dense values."""
+    subprocess.run([f"{os.environ['SHERD_BUILD']}/tests/rot",
+                    f"{CLUSTER}/node-{node}.state/store-{node}"], check=True)
 
 
 def run_part(parts):

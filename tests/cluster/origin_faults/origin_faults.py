@@ -7,7 +7,7 @@ import subprocess
 import threading
 
 from rig import (CLUSTER, FAILED, LOST, NOT_FOUND, UNCERTAIN, counter, create, errors, gets,
-                 headers, held, is_down, is_slow, nodes, on, pool, puts, run, run_part, sherd,
+                 headers, held, is_down, is_slow, nodes, on, pool, puts, rot, run, run_part, sherd,
                  until, values)
 
 
@@ -161,8 +161,7 @@ def lost():
     sherd("ns", "set", "b", "--write", "through", "--timeout", "30s")  # the journal stays guarded
     nodes("kill", 0, 2)
     nodes("wipe", 1, 2)
-    subprocess.run([f"{os.environ['SHERD_BUILD']}/tests/rot", f"{CLUSTER}/node-0.state/store-0"],
-                   check=True)
+    rot(0)
     sherd("cluster", "start", "--dir", CLUSTER)
     is_down.clear()
     until(lambda: status()["origin_writes"]["lost"] == 3)

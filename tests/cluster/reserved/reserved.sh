@@ -20,12 +20,13 @@ if [ "${1-}" = --losses ]; then
     cluster_up --nodes 3 --code 2+1 --max-memory 16M
     step overflow default
 
-    echo '== values on five nodes lose two more shards'
+    echo '== values on five nodes lose three more shards'
     cluster_up --nodes 6 --code 4+2 --store disk
     expect 0 sherd status --wait 60
     node kill 5
     step fill default
     for number in 0 3 4; do node kill $number; done
+    rot 3
     node wipe 1
     node wipe 2
     expect 0 sherd cluster start --dir "$cluster"

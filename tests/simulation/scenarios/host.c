@@ -96,7 +96,11 @@ static bool must_go_on(const struct sim_cluster *c, const struct sherd_map *map,
 
     for (uint8_t slot = 0; slot < sherd_partition_slots(p); slot++)
         voters += !(h->nodes >> p->node[slot] & 1);
-    return voters >= sherd_partition_quorum(p).q || 2 * left > c->nodes;
+    if (voters >= sherd_partition_quorum(p).q || 2 * left > c->nodes) return true;
+    /* With half of the nodes, a decision record may lie in a partition that has lost most of its
+     * own. */
+    return 2 * left == c->nodes && !c->has_transactions && 2 * voters > sherd_partition_slots(p) &&
+           sherd_partition_slots(p) - voters < sherd_partition_quorum(p).r;
 }
 
 static void expect(struct sim_cluster *c, enum history_kind kind, uint8_t key, uint64_t until_us)

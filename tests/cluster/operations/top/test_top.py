@@ -110,10 +110,11 @@ class Snapshots(TopTest):
         self.assertEqual((answers, report["next_steps"]), (["safe", "work", "work"], []))
         wait_for = self.follow()
 
+        sherd("ns", "set", "default", "--min-shards", "3")
         sherd("cluster", "kill", "2", "--dir", CLUSTER)
         wait_for(lambda snapshot: snapshot["nodes"][2]["state"] == "down")
-        answers, report = status("unavailable")  # at 2+1, a write needs all three nodes
-        self.assertEqual(answers, ["reduced", "work", "fail"])
+        answers, report = status("unavailable")
+        self.assertEqual(answers, ["reduced", "work", "some_fail"])
         self.assertIn("cannot be written", report["problems"][0])
         self.assertEqual(sherd("get", HOT_KEY), "value")
         sherd("set", "fruit", "plum", "--timeout", "300", code=5)
