@@ -115,9 +115,9 @@ static bool has_min_shards(const struct sherd_operation *op)
 {
     uint8_t need = sherd_op_min_shards(op);
 
-    uint8_t least = op->chosen.epoch == op->partition->epoch ? sherd_partition_quorum(op->partition).q : op->partition->k;
+    bool is_of_this_epoch = op->chosen.epoch == op->partition->epoch;
 
-    return least >= need ||
+    return (is_of_this_epoch && sherd_partition_quorum(op->partition).q >= need) ||
            sherd_slots_count(sherd_partition_counted(op->partition) & op->held) >= need;
 }
 
@@ -236,6 +236,13 @@ static bool try_revival(struct sherd_turn *t, const struct sherd_seen *marker)
     return true;
 }
 
+/* Of a complete entry: also the members that have not answered. */
+static uint32_t holders_of(const struct sherd_partition *p, const struct sherd_seen *seen)
+{
+    if (seen->ballot.epoch != p->epoch || (seen->meta.flags & SHERD_META_LENIENT)) return seen->holds;
+    return seen->holds | (p->voters & ~seen->meta.left_out);
+}
+
 static void on_promised(struct sherd_turn *t, bool clean)
 {
     struct sherd_operation *op = t->op;
@@ -269,7 +276,7 @@ static void on_promised(struct sherd_turn *t, bool clean)
 
     if (is_decided && try_revival(t, seen)) return;
     op->is_recoding = is_decided && would_recode(t, seen);
-    op->held = op->finisher.choice.shards | (seen ? seen->holds : 0);
+    op->held = op->finisher.choice.shards | (seen && clean ? holders_of(op->partition, seen) : 0);
     if (is_decided && !op->is_recoding)
         after_finish(t);
     else
