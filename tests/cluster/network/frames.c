@@ -197,7 +197,9 @@ void frames_mutate(struct frames *f)
 
 static bool is_authority(const struct sherd_request *r, const struct frames_target *t)
 {
-    if (r->kind != SHERD_INSERT) return false;
+    bool is_whole = r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_WHOLE);
+
+    if (r->kind != SHERD_INSERT && !is_whole) return false;
     for (uint16_t p = 0; p < t->map->partition_count; p++)
         if (t->map->partitions[p].epoch == r->epoch) return true;
     return false;

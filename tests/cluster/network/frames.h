@@ -41,7 +41,8 @@ void frames_acceptable(struct frames *f, struct frames_target *target);
 void frames_mutate(struct frames *f);
 
 /* Whether the target would take an INSERT out of it at its word: a mutation may make one of a
- * PREPARE, and a node cannot tell that from a rebuild. */
+ * PREPARE, and a node cannot tell that from a rebuild. Likewise a WHOLE proposal, of which one
+ * copy stands for the key. */
 bool frames_has_authority(const struct frames *f, const struct frames_target *target);
 
 void frames_from(struct frames *f, const struct sherd_bytes *parts, size_t count);
