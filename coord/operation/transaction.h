@@ -122,7 +122,7 @@ void sherd_transaction_told(struct sherd_transaction *t, uint16_t index, enum sh
 /* All tasks have ended: on to the next phase that has some, or DONE. */
 void sherd_transaction_next(struct sherd_transaction *t);
 
-/* Instead of the task of DECIDING, whose record could not be written now: on to the next phase, or
+/* Instead of the task of DECIDING, whose record cannot or must not be written: on to the next phase, or
  * DONE. This try ends as NO_QUORUM, and is worth another with another id. */
 void sherd_transaction_leave_home(struct sherd_transaction *t);
 

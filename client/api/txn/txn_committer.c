@@ -120,7 +120,8 @@ static void on_task_done(struct sherd_committer *c, uint16_t index, enum sherd_o
     sherd_transaction_told(m, index, outcome, ballot, held);
     if (m->waiting > 0) return;
     sherd_transaction_next(m);
-    if (m->phase == SHERD_TRANSACTION_DECIDING && has_better_home(c))
+    /* Before the withdrawal not all keys were locked, so one of them may have a later write. */
+    if (m->phase == SHERD_TRANSACTION_DECIDING && (c->is_withdrawn || has_better_home(c)))
         sherd_transaction_leave_home(m);
     if (m->phase != SHERD_TRANSACTION_DONE) run_tasks(c);
     if (c->depth == 0) settle(c);

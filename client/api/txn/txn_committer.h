@@ -23,7 +23,7 @@ void sherd_committer_free(struct sherd_committer *c);
  * as soon as the outcome is known. */
 void sherd_committer_start(struct sherd_committer *c, sherd_txn_verdict_fn *done, void *context);
 
-/* Makes the present try the last one. */
+/* Makes the present try the last one, and lets it commit only if it has locked all keys. */
 void sherd_committer_withdraw(struct sherd_committer *c);
 
 /* How many writes of the last attempt met a competing writer. */

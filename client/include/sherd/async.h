@@ -66,8 +66,8 @@ SHERD_API int sherd_txn_write(struct sherd_txn *t, const struct sherd_op *write)
 /* As sherd_txn_commit(). The transaction must not be ended before `done`. */
 SHERD_API int sherd_txn_submit(struct sherd_txn *t, sherd_done_fn *done, void *context);
 
-/* As sherd_withdraw(), for a transaction that was submitted. If it needed another attempt, it ends
- * with TIMEOUT or with the outcome of its last one. */
+/* As sherd_withdraw(), for a transaction that was submitted. If it has not locked all its keys yet,
+ * it ends with TIMEOUT, NO_QUORUM or the outcome of its last attempt, and changes nothing. */
 SHERD_API void sherd_txn_withdraw(struct sherd_txn *t);
 
 /* The setting transaction_timeout, by the newest map that the client has, or else its default. */

@@ -7,7 +7,7 @@ import hashlib
 import json
 import os
 import pathlib
-import select
+import re
 import socket
 import time
 
@@ -90,6 +90,21 @@ class ClientsThatLeave(Case):
             self.write_later(other, links)
         self.assert_later_writes_stay(gateway, other, links)
 
+    def test_a_write_that_waited_to_begin_replaces_no_later_one(self):
+        gateway, other = self.start("--threads", "1"), self.start()
+        links = self.connect_all(gateway)
+        hang = self.enterContext(contextlib.ExitStack())
+        with frozen(server_pid()):
+            pass_time(1.1)  # After such a pause a client first asks whether its map is the newest.
+            self.leave_writes(gateway, links)
+            for _ in range(2):
+                gateway.info("connected_clients")
+                gateway.close_links()
+            hang.enter_context(frozen(gateway.process.pid))
+        self.write_later(other, links)
+        hang.close()
+        self.assert_later_writes_stay(gateway, other, links)
+
     def test_s3_replaces_no_later_object(self):
         gateway, other, bucket = self.start(), self.start(), "/" + new_name()
         other.ok("s3", "PUT", bucket)
@@ -150,22 +165,27 @@ class ClientsThatLeave(Case):
             wait_until(lambda: timers() == ["02"], 10)
 
 
+def bytes_written(pid):
+    return int(re.search(r"wchar: (\d+)", pathlib.Path(f"/proc/{pid}/io").read_text())[1])
+
+
 class LongCopies(Case):
     def begin_copy(self, gateway):
-        """Lets the server run only for moments, until the reply begins."""
+        """Stops the server when it has stored a part of the copy, until the reply has begun."""
         self.bucket, self.body = "/" + new_name(), os.urandom(24 * MIB)
         gateway.ok("s3", "PUT", self.bucket)
         gateway.ok("s3", "PUT", self.bucket + "/source", self.body)
-        link = gateway.connect("s3")
+        link, before = gateway.connect("s3"), bytes_written(server_pid())
         link.send(gateway.request("s3", "PUT", self.bucket + "/copy", b"",
                                   {"x-amz-copy-source": self.bucket + "/source"}))
-        while True:
+        for _ in range(10000):
             with frozen(server_pid()):
-                if select.select([link.socket], [], [], 0.5)[0]:
+                if bytes_written(server_pid()) > before + MIB:
                     status, headers = link.read_head()
                     self.assertEqual((status, headers.get("transfer-encoding")), (200, "chunked"))
                     return link, self.read_chunk(link) + self.read_chunk(link)
             pass_time(0.005)
+        self.fail("the server has stored nothing")
 
     def read_chunk(self, link):
         return link.input.read(int(link.input.readline(), 16) + 2)[:-2]
