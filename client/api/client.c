@@ -12,6 +12,7 @@
 #include "client/base/conf_values.h"
 #include "client/base/host.h"
 #include "client/value/compute.h"
+#include "coord/map/stand_in.h"
 
 enum { SEEDS_MAX = SHERD_NODES_MAX, DEFAULT_TIMEOUT_MS = 5000 };
 
@@ -359,8 +360,8 @@ static void count_partition(const struct sherd_partition *p, struct sherd_cluste
 {
     if (p->k == 0) return; /* its namespace was dropped */
     out->partitions++;
-    if (sherd_slots_count(p->voters) < sherd_partition_slots(p)) out->degraded++;
-    if (p->learners != 0) out->learning++;
+    if (p->voters != sherd_partition_code_slots(p)) out->degraded++;
+    if (sherd_partition_rebuilders(p) != 0) out->learning++;
     if (p->lost) out->lost++;
     if (p->open_count > 1) out->unclean++;
 }

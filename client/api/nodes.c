@@ -11,6 +11,8 @@
 #include "client/api/client.h"
 #include "client/base/clock.h"
 #include "client/engine/engine.h"
+#include "coord/map/stand_in.h"
+#include "coord/map/survivors.h"
 
 enum { STRANGER_US = 100000 }; /* between two requests that reach a wrong keeper */
 
@@ -300,20 +302,23 @@ struct sherd_outage sherd_cluster_outage(const struct sherd_client *c, const boo
     for (uint16_t i = 0; map && i < map->partition_count; i++) {
         const struct sherd_partition *p = &map->partitions[i];
         const struct sherd_namespace *ns = sherd_namespaces_of_partition(&map->namespaces, i);
-        uint8_t serving = 0;
+        uint32_t serving = 0;
 
         if (!ns || p->lost) continue;
-        for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+        for (uint32_t rest = sherd_partition_survivors(p); rest != 0; rest &= rest - 1) {
             uint8_t slot = sherd_slots_first(rest);
             uint16_t node = p->node[slot];
 
             if (node < count ? is_serving[node]
                              : sherd_engine_is_reachable(sherd_client_engine(c), node))
-                serving += has_its_shards(sherd_client_engine(c), p, slot);
+                serving |= has_its_shards(sherd_client_engine(c), p, slot) ? sherd_slot(slot) : 0;
         }
-        if (serving < sherd_partition_quorum(p).q || serving < sherd_namespace_min_shards(ns))
+
+        uint8_t voters = sherd_slots_count(serving & p->voters);
+
+        if (voters < sherd_partition_quorum(p).q || voters < sherd_namespace_min_shards(ns))
             outage.unwritable++;
-        if (serving < sherd_partition_quorum(p).r) outage.unreadable++;
+        if (!sherd_partition_is_readable(p, serving)) outage.unreadable++;
     }
     return outage;
 }

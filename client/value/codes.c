@@ -5,7 +5,7 @@ int sherd_codes_prepare(struct sherd_codes *c, const struct sherd_map *map)
     for (uint16_t i = 0; i < map->namespaces.count; i++) {
         const struct sherd_namespace *ns = &map->namespaces.list[i];
 
-        for (unsigned k = 1, n = (unsigned)ns->k + ns->m; k <= ns->k; k++) {
+        for (unsigned k = 1, n = sherd_code_width(ns->k, ns->m); k <= ns->k; k++) {
             struct sherd_ecc **ecc = &c->list[k][n - k];
             int rc = *ecc ? 0 : sherd_ecc_new(k, n - k, ecc);
 

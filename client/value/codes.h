@@ -20,7 +20,7 @@ void sherd_codes_fini(struct sherd_codes *c);
 static inline struct sherd_ecc *sherd_codes_of(const struct sherd_codes *c,
                                                const struct sherd_partition *p, uint8_t k)
 {
-    return c->list[k][sherd_partition_slots(p) - k];
+    return c->list[k][sherd_code_width(p->k, p->m) - k];
 }
 
 #endif

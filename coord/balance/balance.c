@@ -57,7 +57,7 @@ static bool has_slots(const struct sherd_namespace *ns)
 static bool is_whole(const struct sherd_partition *p)
 {
     return p->k != 0 && !p->lost && !p->salvage &&
-           sherd_partition_holders(p) == sherd_slots_below(sherd_partition_slots(p));
+           sherd_partition_holders(p) == sherd_partition_code_slots(p);
 }
 
 static bool can_change(const struct search *s, uint16_t partition)

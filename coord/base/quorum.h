@@ -5,7 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Quorums over the n voters of one epoch of a partition with code k+m; k <= n <= k + m.
+/* Quorums over the n voters of one epoch of a partition with code k+m; k <= n <= k + m, or one
+ * more with a stand-in.
  *
  * A write names its members, which are at least q of the voters, and is complete when all of them
  * hold it. So one member that lacks it proves it incomplete, and whichever m are lost, the others
@@ -25,7 +26,7 @@ static inline uint8_t sherd_quorum_clamp(int size, uint8_t least, uint8_t most)
 
 static inline struct sherd_quorum sherd_quorum_of(uint8_t n, uint8_t k, uint8_t m)
 {
-    uint8_t q = sherd_quorum_clamp(m + 1, k, n), lenient = (uint8_t)((n + k + 1) / 2);
+    uint8_t q = k == 1 ? n : sherd_quorum_clamp(m + 1, k, n), lenient = (uint8_t)((n + k + 1) / 2);
 
     return (struct sherd_quorum){.n = n,
                                  .k = k,
@@ -36,9 +37,9 @@ static inline struct sherd_quorum sherd_quorum_of(uint8_t n, uint8_t k, uint8_t 
 }
 
 /* The data shards of a write with so many members: it survives m losses, or all but one. */
-static inline uint8_t sherd_quorum_k_for(uint8_t members, uint8_t m)
+static inline uint8_t sherd_quorum_k_for(uint8_t members, uint8_t k, uint8_t m)
 {
-    return members > m ? (uint8_t)(members - m) : 1;
+    return sherd_quorum_clamp(members - m, 1, k);
 }
 
 /* Whether `ack = quorum` can spare a write the wait for some voter. */

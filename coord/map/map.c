@@ -49,6 +49,8 @@ bool sherd_partition_needs_scan(const struct sherd_partition *p)
 {
     bool takes_more_than_k = sherd_quorum_of(sherd_partition_slots(p), p->k, p->m).r > p->k;
 
+    /* The stand-in leaves with that scan, and may have the only other copy of some values. */
+    if (sherd_partition_has_stand_in(p)) return (p->learners & sherd_partition_code_slots(p)) == 0;
     return p->open_count > 1 && (p->learners == 0 || takes_more_than_k || has_admitted(p));
 }
 

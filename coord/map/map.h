@@ -76,7 +76,8 @@ struct sherd_partition {
     bool salvage;  /* fewer than k voters have their state, but nodes that were marked out may make
                       up the rest with the shards that they retained (retained.h) */
     uint16_t node[SHERD_SLOTS_MAX];        /* holder of each slot; of a vacant one the last holder,
-                                              to whom it goes back; SHERD_NO_NODE from n on */
+                                              to whom it goes back; SHERD_NO_NODE beyond those
+                                              in use */
     uint32_t incarnation[SHERD_SLOTS_MAX]; /* of the holder, voter or learner; 0: vacant */
     struct sherd_move move;
     uint32_t open_count;                            /* 1 or more; 1: no older epoch is open */
@@ -190,7 +191,7 @@ static inline struct sherd_quorum sherd_epoch_quorum(const struct sherd_partitio
 }
 
 /* Whether its learners count toward `min_shards`. A single voter has nobody else for a copy. */
-static inline bool sherd_partition_has_stand_ins(const struct sherd_partition *p)
+static inline bool sherd_partition_counts_learners(const struct sherd_partition *p)
 {
     return sherd_slots_count(p->voters) == 1;
 }
@@ -198,13 +199,41 @@ static inline bool sherd_partition_has_stand_ins(const struct sherd_partition *p
 /* The slots that count toward `min_shards`. */
 static inline uint32_t sherd_partition_counted(const struct sherd_partition *p)
 {
-    return sherd_partition_has_stand_ins(p) ? sherd_partition_holders(p) : p->voters;
+    return sherd_partition_counts_learners(p) ? sherd_partition_holders(p) : p->voters;
 }
 
-/* Slots that the partition has, held or vacant. */
+/* Slots that the partition's code has, held or vacant. */
 static inline uint8_t sherd_partition_slots(const struct sherd_partition *p)
 {
     return (uint8_t)(p->k + p->m);
+}
+
+static inline uint32_t sherd_partition_code_slots(const struct sherd_partition *p)
+{
+    return sherd_slots_below(sherd_partition_slots(p));
+}
+
+/* The same with the slot of a stand-in, which only copies have (stand_in.h). */
+static inline uint8_t sherd_code_width(uint8_t k, uint8_t m)
+{
+    return (uint8_t)(k + m + (k == 1 && m != 0 && k + m < SHERD_SLOTS_MAX));
+}
+
+/* The slot of a stand-in, held or not, as a set. */
+static inline uint32_t sherd_partition_extra_slot(const struct sherd_partition *p)
+{
+    return sherd_slots_below(sherd_code_width(p->k, p->m)) & ~sherd_partition_code_slots(p);
+}
+
+static inline bool sherd_partition_has_stand_in(const struct sherd_partition *p)
+{
+    return (sherd_partition_holders(p) & ~sherd_partition_code_slots(p)) != 0;
+}
+
+/* Slots of the code, and that of the stand-in if there is one. */
+static inline uint8_t sherd_partition_used_slots(const struct sherd_partition *p)
+{
+    return (uint8_t)(sherd_partition_slots(p) + sherd_partition_has_stand_in(p));
 }
 
 /* Whether the value is dense, and the partition has all the voters that its own code needs. */
@@ -212,7 +241,7 @@ static inline bool sherd_partition_can_recode(const struct sherd_partition *p,
                                               const struct sherd_meta *meta, uint64_t wall_ms)
 {
     return meta->k != 0 && !sherd_meta_is_empty(meta, wall_ms) &&
-           p->voters == sherd_slots_below(sherd_partition_slots(p));
+           p->voters == sherd_partition_code_slots(p);
 }
 
 /* The index of a key's partition. SHERD_NO_PARTITION: this map does not have its namespace. */

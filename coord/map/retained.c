@@ -3,8 +3,14 @@
 bool sherd_retained_is_surplus(const struct sherd_partition *p, uint16_t node)
 {
     return sherd_partition_is_clean(p) && !p->salvage &&
-           p->voters == sherd_slots_below(sherd_partition_slots(p)) &&
-           sherd_partition_slot_of(p, node) < 0;
+           p->voters == sherd_partition_code_slots(p) && sherd_partition_slot_of(p, node) < 0;
+}
+
+bool sherd_retained_is_in_the_way(const struct sherd_partition *p, uint16_t node, uint8_t retained)
+{
+    return (retained & SHERD_RETAINED_WHOLE) && !p->lost && !p->salvage &&
+           sherd_slots_has(p->voters, sherd_retained_slot(retained)) &&
+           p->voters != sherd_partition_code_slots(p) && sherd_partition_slot_of(p, node) < 0;
 }
 
 bool sherd_retained_is_kept(const struct sherd_partition *p, uint16_t node, uint8_t retained,

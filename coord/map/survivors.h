@@ -30,4 +30,11 @@ static inline bool sherd_partition_is_traceable(const struct sherd_partition *p,
     return true;
 }
 
+/* Whether every key can be read from these slots. */
+static inline bool sherd_partition_is_readable(const struct sherd_partition *p, uint32_t slots)
+{
+    return sherd_slots_count(slots & p->voters) >= sherd_partition_quorum(p).r &&
+           sherd_partition_is_traceable(p, p->open_count, slots);
+}
+
 #endif

@@ -77,7 +77,7 @@ static size_t settings_bytes(const struct sherd_settings *s)
 /* Of a namespace that was dropped nothing is said. */
 static size_t partition_bytes(const struct sherd_partition *p)
 {
-    uint8_t n = sherd_partition_slots(p);
+    uint8_t n = sherd_partition_used_slots(p);
     size_t size = PARTITION_FIXED_BYTES + (size_t)n * SLOT_BYTES;
 
     if (p->k == 0) return 0;
@@ -225,7 +225,7 @@ static uint8_t *put_partition(uint8_t *at, const struct sherd_partition *p)
                                           (p->salvage ? PARTITION_SALVAGE : 0) |
                                           (p->move.incarnation != 0 ? PARTITION_MOVE : 0)));
     at = sherd_bytes_put_u8(at, (uint8_t)p->open_count);
-    for (uint8_t slot = 0; slot < sherd_partition_slots(p); slot++) {
+    for (uint8_t slot = 0; slot < sherd_partition_used_slots(p); slot++) {
         at = sherd_bytes_put_u16(at, p->node[slot]);
         if (sherd_slots_has(sherd_partition_holders(p), slot))
             at = sherd_bytes_put_u32(at, p->incarnation[slot]);
@@ -534,7 +534,7 @@ static void take_slots(struct sherd_bytes_reader *b, const struct sherd_map *map
 {
     bool taken[SHERD_NODES_MAX] = {false};
 
-    for (uint8_t slot = 0; slot < sherd_partition_slots(out) && !b->broken; slot++) {
+    for (uint8_t slot = 0; slot < sherd_partition_used_slots(out) && !b->broken; slot++) {
         uint16_t *node = &out->node[slot];
 
         if (sherd_slots_has(sherd_partition_holders(out), slot)) {
@@ -563,7 +563,7 @@ static void take_epoch(struct sherd_bytes_reader *b, const struct sherd_map *map
     no_nodes(out->node);
     out->epoch = sherd_bytes_take_u32(b);
     out->voters = sherd_bytes_take_u32(b);
-    sherd_bytes_require(b, (out->voters & ~sherd_slots_below(sherd_partition_slots(p))) == 0 &&
+    sherd_bytes_require(b, (out->voters & ~sherd_slots_below(sherd_code_width(p->k, p->m))) == 0 &&
                                sherd_slots_count(out->voters) >= p->k);
     for (uint32_t rest = out->voters; rest != 0 && !b->broken; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
@@ -603,7 +603,7 @@ static void take_move(struct sherd_bytes_reader *b, const struct sherd_map *map,
 static void take_partition(struct sherd_bytes_reader *b, const struct sherd_map *map,
                            const struct sherd_namespace *ns, struct sherd_partition *out)
 {
-    uint32_t slots = sherd_slots_below((uint8_t)(ns->k + ns->m));
+    uint32_t slots = sherd_slots_below(sherd_code_width(ns->k, ns->m));
 
     sherd_partition_clear(out);
     if (ns->k == 0 || ns->strategy == SHERD_STRATEGY_RAFT) return; /* nobody holds it */

@@ -44,7 +44,7 @@ static bool is_whole(const struct sherd_membership *m, uint16_t index)
     const struct sherd_partition *p = &m->map->partitions[index];
 
     if (!sherd_partition_is_clean(p) || p->salvage || p->epoch > m->map->live ||
-        p->voters != sherd_slots_below(sherd_partition_slots(p)))
+        p->voters != sherd_partition_code_slots(p))
         return false;
     for (uint8_t slot = 0; slot < sherd_partition_slots(p); slot++)
         if (sherd_seal_is_gone(m, index, p->node[slot], p->incarnation[slot])) return false;

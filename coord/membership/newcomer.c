@@ -6,6 +6,7 @@
 #include "coord/membership/seal.h"
 #include "coord/membership/succession.h"
 #include "coord/membership/takeover.h"
+#include "coord/map/stand_in.h"
 
 enum { CONNECT_MS = 2000 }; /* nodes try a keeper that is away about twice a second */
 
@@ -21,13 +22,13 @@ uint64_t sherd_newcomer_incarnation(uint64_t random, bool is_on_disk)
     return (random & ~on_disk) | (is_on_disk ? on_disk : 0) | 1; /* never 0 */
 }
 
-/* Voters of a partition among `nodes`, with the memory that was given their slot. */
+/* Voters of a partition among `nodes`, parked or not, with the memory that was given their slot. */
 static uint32_t present_voters(const struct sherd_membership *m, uint16_t index, const bool *nodes)
 {
     const struct sherd_partition *p = &m->map->partitions[index];
     uint32_t present = 0;
 
-    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+    for (uint32_t rest = sherd_partition_survivors(p); rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
 
         if (nodes[p->node[slot]] &&
@@ -59,7 +60,7 @@ static bool is_needed(const struct sherd_membership *m, uint16_t node, uint64_t 
         int slot = sherd_partition_slot_of(p, node);
 
         if (!is_store(m->map, i)) continue;
-        if (slot < 0 || !sherd_slots_has(p->voters, (uint8_t)slot)) continue;
+        if (slot < 0 || !sherd_slots_has(sherd_partition_survivors(p), (uint8_t)slot)) continue;
         if (!sherd_succession_can_salvage(m, i, present_voters(m, i, others), others)) return true;
         if (sherd_takeover_is_under_way(m) && !sherd_takeover_is_vouched_for(m, i, others))
             return true;

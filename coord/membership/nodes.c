@@ -39,7 +39,7 @@ static bool names(const struct sherd_partition *p, uint16_t node)
 {
     if (p->k == 0) return false;
     if (p->move.incarnation != 0 && p->move.target == node) return true;
-    for (uint8_t slot = 0; slot < sherd_partition_slots(p); slot++) {
+    for (uint8_t slot = 0; slot < sherd_code_width(p->k, p->m); slot++) {
         if (p->node[slot] == node) return true;
         for (uint32_t i = 0; i < p->open_count; i++)
             if (sherd_slots_has(p->open[i].voters, slot) && p->open[i].node[slot] == node)

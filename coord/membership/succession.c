@@ -7,6 +7,7 @@
 #include "coord/map/retained.h"
 #include "coord/map/survivors.h"
 #include "coord/membership/seal.h"
+#include "coord/map/stand_in.h"
 
 enum { DRAINING_SILENCE_MS = 3000 }; /* a node that is leaving anyway is not waited for longer */
 
@@ -207,14 +208,28 @@ static bool can_be_retired(const struct sherd_succession_env *env, const struct 
     return true;
 }
 
-/* Whether what is heard now suffices to make an epoch with these voters live. */
-static bool can_be_live(const struct sherd_succession_env *env, const struct sherd_partition *p,
-                        uint32_t voters)
+static uint8_t count_alive(const struct sherd_succession_env *env, const uint16_t *nodes, uint32_t slots)
+{
+    uint8_t alive = 0;
+
+    for (uint32_t rest = slots; rest != 0; rest &= rest - 1)
+        alive = (uint8_t)(alive + env->alive[nodes[sherd_slots_first(rest)]]);
+    return alive;
+}
+
+/* Whether what is heard now suffices to make an epoch live in which these `nodes` vote. */
+static bool can_be_live_with(const struct sherd_succession_env *env, const struct sherd_partition *p,
+                        const uint16_t *nodes, uint32_t voters)
 {
     struct sherd_quorum next = sherd_quorum_of(sherd_slots_count(voters), p->k, p->m);
 
-    return sherd_slots_count(slots_where(p, voters, env->alive)) >= next.q &&
-           can_be_retired(env, p);
+    return count_alive(env, nodes, voters) >= next.q && can_be_retired(env, p);
+}
+
+static bool can_be_live(const struct sherd_succession_env *env, const struct sherd_partition *p,
+                        uint32_t voters)
+{
+    return can_be_live_with(env, p, p->node, voters);
 }
 
 static void look_at_partition(const struct sherd_membership *m, uint16_t index,
@@ -226,7 +241,7 @@ static void look_at_partition(const struct sherd_membership *m, uint16_t index,
     if (awaits_sealers(m, index, env)) env->sealing = true;
     if (!p->lost && p->epoch > m->map->live && !can_be_live(env, p, p->voters))
         env->is_stuck = true;
-    for (uint32_t rest = p->learners; rest != 0; rest &= rest - 1) {
+    for (uint32_t rest = sherd_partition_rebuilders(p); rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         env->done[p->node[slot]] = true;
         if (!is_rebuilt(m, index, slot)) undone[p->node[slot]] = true;
@@ -317,10 +332,10 @@ static bool may_leave(const struct sherd_succession_env *env, uint16_t index, ui
     return env->paced_urgent; /* audits end one after the other, and share maps */
 }
 
-static bool is_taken(const uint16_t *taken, uint8_t n, uint16_t node)
+static bool is_holder(const struct sherd_succession *plan, uint16_t node)
 {
-    for (uint8_t i = 0; i < n; i++)
-        if (taken[i] == node) return true;
+    for (uint32_t rest = plan->voters | plan->learners; rest != 0; rest &= rest - 1)
+        if (plan->node[sherd_slots_first(rest)] == node) return true;
     return false;
 }
 
@@ -334,7 +349,7 @@ static uint32_t excused_slots(const struct sherd_succession_env *env, uint16_t i
 
 static bool retains(const struct sherd_membership *m, uint16_t node, uint16_t index, uint8_t slot)
 {
-    return m->members[node].retained[index] == sherd_retained_of(slot, true);
+    return (m->members[node].retained[index] & ~SHERD_RETAINED_OFFERED) == sherd_retained_of(slot, true);
 }
 
 bool sherd_succession_can_salvage(const struct sherd_membership *m, uint16_t index, uint32_t voters,
@@ -343,12 +358,18 @@ bool sherd_succession_can_salvage(const struct sherd_membership *m, uint16_t ind
     const struct sherd_partition *p = &m->map->partitions[index];
     uint32_t slots = voters;
 
-    for (uint32_t rest = sherd_slots_below(sherd_partition_slots(p)) & ~p->voters; rest != 0;
+    for (uint32_t rest = sherd_partition_code_slots(p) & ~p->voters; rest != 0;
          rest &= rest - 1)
         for (uint16_t node = 0; node < m->map->node_count; node++)
             if (nodes[node] && retains(m, node, index, sherd_slots_first(rest)))
                 slots |= sherd_slot(sherd_slots_first(rest));
     return sherd_slots_count(slots) >= p->k && is_traceable(m, p, voters);
+}
+
+/* The learners of `plan` that have voted, and keep that memory (stand_in.h). */
+static uint32_t parked_in(const struct sherd_partition *p, const struct sherd_succession *plan)
+{
+    return plan->learners & ~plan->fresh & sherd_partition_survivors(p);
 }
 
 /* Gives each of `slots` to a node that retains its shards, in the place of a learner that would
@@ -359,7 +380,7 @@ static void return_slots(const struct sherd_succession_env *env, uint16_t index,
     const struct sherd_membership *m = env->m;
     const struct sherd_partition *p = &m->map->partitions[index];
 
-    for (uint32_t rest = slots; rest != 0; rest &= rest - 1) {
+    for (uint32_t rest = slots & ~parked_in(p, out); rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         bool has_learner = sherd_slots_has(out->learners, slot);
         const bool *able = has_learner ? env->roomy : env->alive;
@@ -378,28 +399,44 @@ static void return_slots(const struct sherd_succession_env *env, uint16_t index,
     }
 }
 
+/* A node drops what it has retained when it gets another slot. So it must have offered that first,
+ * unless writes wait for it and there is no other. */
 static uint16_t find_spare(const struct sherd_succession_env *env, uint16_t index,
-                           const bool *usable, const uint16_t *taken)
+                           const bool *able, const struct sherd_succession *plan)
 {
-    struct sherd_candidates from = {env->m->map, namespace_of(env->m, index), usable, env->strains};
+    const struct sherd_membership *m = env->m;
+    const struct sherd_namespace *ns = namespace_of(m, index);
+    uint32_t holders = plan->voters | plan->learners;
+    uint16_t taken[SHERD_SLOTS_MAX];
+    bool usable[SHERD_NODES_MAX], is_urgent = count_alive(env, plan->node, holders) < sherd_namespace_min_shards(ns);
+    struct sherd_candidates from = {m->map, ns, usable, env->strains};
 
+    for (uint8_t slot = 0; slot < SHERD_SLOTS_MAX; slot++)
+        taken[slot] = sherd_slots_has(holders, slot) ? plan->node[slot] : SHERD_NO_NODE;
+    for (uint16_t node = 0; node < m->map->node_count; node++)
+        usable[node] = able[node] && !is_holder(plan, node) && !sherd_retained_awaits_offer(m->members[node].retained[index]);
+
+    uint16_t spare = sherd_policy_choose(&from, index, taken);
+
+    if (spare != SHERD_NO_NODE || !is_urgent) return spare;
+    for (uint16_t node = 0; node < m->map->node_count; node++)
+        usable[node] = able[node] && !is_holder(plan, node);
     return sherd_policy_choose(&from, index, taken);
 }
 
 /* A learner without room would never be done. It keeps its slot only while no spare has any. */
-static void replace_full(const struct sherd_succession_env *env, uint16_t index, uint16_t *taken,
-                         struct sherd_succession *out)
+static void replace_full(const struct sherd_succession_env *env, uint16_t index, struct sherd_succession *out)
 {
     const struct sherd_map *map = env->m->map;
     const struct sherd_partition *p = &map->partitions[index];
-    uint32_t full = slots_where(p, p->learners & out->learners & ~out->fresh, env->full);
+    uint32_t full = slots_where(p, sherd_partition_rebuilders(p) & out->learners & ~out->fresh, env->full);
 
     for (uint32_t rest = full; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        uint16_t node = find_spare(env, index, env->roomy, taken);
+        uint16_t node = find_spare(env, index, env->roomy, out);
 
         if (node == SHERD_NO_NODE || is_rebuilt(env->m, index, slot)) continue;
-        taken[slot] = out->node[slot] = node;
+        out->node[slot] = node;
         out->fresh |= sherd_slot(slot);
     }
 }
@@ -419,12 +456,9 @@ static void fill(const struct sherd_succession_env *env, uint16_t index,
     const struct sherd_map *map = env->m->map;
     uint8_t n = sherd_partition_slots(&map->partitions[index]);
     uint8_t min_shards = sherd_namespace_min_shards(namespace_of(env->m, index));
-    uint16_t taken[SHERD_SLOTS_MAX];
 
     return_slots(env, index, sherd_slots_below(n) & ~out->voters, out);
     uint32_t vacant = sherd_slots_below(n) & ~(out->voters | out->learners);
-    for (uint8_t slot = 0; slot < n; slot++)
-        taken[slot] = sherd_slots_has(vacant, slot) ? SHERD_NO_NODE : out->node[slot];
     for (int spares = 0; spares <= 1; spares++) { /* first those who come back to their own slot */
         for (uint32_t rest = vacant; rest != 0; rest &= rest - 1) {
             uint8_t slot = sherd_slots_first(rest);
@@ -434,26 +468,33 @@ static void fill(const struct sherd_succession_env *env, uint16_t index,
                 sherd_slots_count(out->voters | out->learners) >= min_shards)
                 continue;
             if (spares)
-                node = find_spare(env, index, env->alive, taken);
+                node = find_spare(env, index, env->alive, out);
             else if (node != SHERD_NO_NODE && map->nodes[node].state != SHERD_NODE_ACTIVE)
                 continue;
-            if (node == SHERD_NO_NODE || !env->alive[node] || is_taken(taken, n, node)) continue;
-            taken[slot] = out->node[slot] = node;
+            if (node == SHERD_NO_NODE || !env->alive[node] || is_holder(out, node)) continue;
+            out->node[slot] = node;
             out->learners |= sherd_slot(slot);
             out->fresh |= sherd_slot(slot);
             vacant &= ~sherd_slot(slot);
         }
     }
-    replace_full(env, index, taken, out);
+    replace_full(env, index, out);
 }
 
 static bool has_new_holders(const struct sherd_partition *p, const struct sherd_succession *s)
 {
-    return s->voters != p->voters || s->learners != p->learners ||
+    return s->voters != p->voters || s->learners != p->learners || (s->fresh & sherd_partition_survivors(p)) != 0 ||
            memcmp(s->node, p->node, sizeof(s->node)) != 0;
 }
 
-/* The same holders; only learners whose memory is gone start anew, which needs no new epoch. */
+/* The learners that can start anew without a new epoch. Not a parked one: who has the map before
+ * would count its answers. */
+static uint32_t gone_learners(const struct sherd_membership *m, const struct sherd_partition *p)
+{
+    return gone_slots(m, p, p->learners & ~sherd_partition_parked(p));
+}
+
+/* The same holders; only learners whose memory is gone start anew. */
 static void stay(const struct sherd_membership *m, const struct sherd_partition *p,
                  struct sherd_succession *out)
 {
@@ -461,7 +502,7 @@ static void stay(const struct sherd_membership *m, const struct sherd_partition 
 
     *out = as_is(p);
     out->audit = audit;
-    out->fresh = gone_slots(m, p, p->learners);
+    out->fresh = gone_learners(m, p);
 }
 
 /* Whether `open` has room for an epoch with these voters and learners, and for what may have to
@@ -531,7 +572,6 @@ static uint32_t absent_voters(const struct sherd_succession_env *env, uint16_t i
     uint32_t overdue = overdue_slots(env, index, plan->voters);
     uint32_t rest = plan->voters & ~overdue;
     struct sherd_succession filled = *plan;
-    uint8_t at_hand = 0;
 
     if ((absent & ~overdue) == 0 || sherd_slots_count(rest) < p->k) return overdue;
 
@@ -541,9 +581,7 @@ static uint32_t absent_voters(const struct sherd_succession_env *env, uint16_t i
         return overdue;
     filled.voters &= ~absent;
     fill(env, index, &filled);
-    for (uint32_t held = filled.voters | filled.learners; held != 0; held &= held - 1)
-        at_hand = (uint8_t)(at_hand + env->alive[filled.node[sherd_slots_first(held)]]);
-    return at_hand >= min_shards ? absent | overdue : overdue;
+    return count_alive(env, filled.node, filled.voters | filled.learners) >= min_shards ? absent | overdue : overdue;
 }
 
 /* A voter whose store takes no changes still answers reads: it leaves only when the voters change
@@ -565,13 +603,86 @@ static void vacate(const struct sherd_succession_env *env, uint16_t index,
                    struct sherd_succession *out)
 {
     const struct sherd_partition *p = &env->m->map->partitions[index];
-    uint32_t voters = 0;
+    uint32_t leaving = overdue_slots(env, index, out->learners) | slots_where(p, out->learners, env->refuses);
+    uint32_t parked = parked_in(p, out), voters = 0;
 
-    out->learners &= ~overdue_slots(env, index, out->learners);
-    out->learners &= ~slots_where(p, out->learners, env->refuses);
+    if (!is_traceable(env->m, p, (out->voters | parked) & ~leaving)) leaving &= ~parked;
+    out->learners &= ~leaving;
     voters = staying_voters(env, index, out);
     if (voters != out->voters && may_leave(env, index, voters, &out->audit)) out->voters = voters;
     out->fresh &= out->voters | out->learners;
+}
+
+/* Parked holders vote again when they are back. The stand-in's slot is never rebuilt. */
+static void recall(const struct sherd_succession_env *env, uint16_t index, struct sherd_succession *out)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t parked = parked_in(p, out);
+    uint32_t back = slots_where(p, parked, env->alive) & ~slots_where(p, parked, env->unconfirmed);
+
+    out->learners &= sherd_partition_code_slots(p) | parked;
+    out->fresh &= out->learners;
+    if (back == 0 || (env->sealing && is_writable(env, index))) return;
+    out->voters |= back;
+    out->learners &= ~back;
+}
+
+/* Gives the extra slot to a spare, if that is all which `min_shards` lacks beside parked holders. */
+static bool recruit(const struct sherd_succession_env *env, uint16_t index, struct sherd_succession *out)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t extra = sherd_partition_extra_slot(p);
+    uint8_t min_shards = sherd_namespace_min_shards(namespace_of(env->m, index));
+
+    if (out->learners == 0 || out->learners != parked_in(p, out) || ((out->voters | out->learners) & extra) != 0 ||
+        sherd_slots_count(out->voters) + 1 != min_shards)
+        return false;
+
+    uint16_t node = find_spare(env, index, env->roomy, out);
+
+    if (node == SHERD_NO_NODE) node = find_spare(env, index, env->alive, out);
+    if (node == SHERD_NO_NODE) return false;
+    out->node[sherd_slots_first(extra)] = node;
+    out->voters |= extra;
+    out->fresh |= extra;
+    return true;
+}
+
+/* Lets writes go on with a stand-in, while voters that may be restarting keep their memory. Returns
+ * whether it has changed `out`. */
+static bool park(const struct sherd_succession_env *env, uint16_t index, struct sherd_succession *out)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+
+    if (sherd_partition_extra_slot(p) == 0 || is_cache(env->m, index)) return false;
+
+    uint32_t absent = absent_voters(env, index, out);
+    bool has_stand_in = ((out->voters | out->learners) & sherd_partition_extra_slot(p)) != 0;
+    struct sherd_succession plan = *out;
+
+    plan.voters &= ~absent;
+    plan.learners |= absent;
+    fill(env, index, &plan); /* a node that is back in its own slot needs no stand-in */
+    if (plan.voters == 0 || overdue_slots(env, index, parked_in(p, &plan) & ~out->learners) != 0 ||
+        !(has_stand_in ? absent != 0 : recruit(env, index, &plan)) ||
+        !has_room(env->m->map, p, plan.voters, plan.learners) ||
+        !can_be_live_with(env, p, plan.node, plan.voters))
+        return false;
+    *out = plan;
+    return true;
+}
+
+/* The stand-in votes while a slot of the code does not, or no answers can be fresh without it. */
+static void relieve(const struct sherd_membership *m, const struct sherd_partition *p, struct sherd_succession *out)
+{
+    uint32_t code = sherd_partition_code_slots(p);
+
+    if ((code & ~out->voters) == 0 && is_traceable(m, p, code)) {
+        out->learners |= out->voters & ~code;
+        out->voters = code;
+    }
+    if (sherd_partition_extra_slot(p) != 0 && ((out->voters | out->learners) & ~code) == 0)
+        out->node[sherd_partition_slots(p)] = SHERD_NO_NODE;
 }
 
 /* Behind a map that cannot be live it would serve no more. But without k voters it does not anyway,
@@ -591,12 +702,13 @@ static void fit(const struct sherd_succession_env *env, const struct sherd_parti
     const struct sherd_map *map = env->m->map;
 
     if (!has_room(map, p, out->voters, out->learners)) {
-        out->learners = 0;
+        out->learners = parked_in(p, out);
         out->fresh = 0;
         memcpy(out->node, p->node, sizeof(out->node));
+        relieve(env->m, p, out);
     }
     if (live_epochs(p, map->live) == SHERD_OPEN_EPOCHS_MAX ||
-        (p->epoch <= map->live && (is_held(env, p) || !can_be_live(env, p, out->voters))))
+        (p->epoch <= map->live && (is_held(env, p) || !can_be_live_with(env, p, out->node, out->voters))))
         stay(env->m, p, out);
 }
 
@@ -630,8 +742,9 @@ static bool begin_anew(const struct sherd_succession_env *env, uint16_t index,
 
     /* An epoch in which somebody could still answer would be forgotten unsealed. */
     if (!is_accepted(m, index) || !sherd_seal_is_shut(m, p)) return false;
-    out->voters = slots_where(p, sherd_partition_holders(p), env->alive);
+    out->voters = slots_where(p, sherd_partition_holders(p) & sherd_partition_code_slots(p), env->alive);
     out->learners = 0;
+    relieve(env->m, p, out);
     if (sherd_slots_count(out->voters) < p->k) return false;
     out->fresh = out->voters;
     out->lost = out->salvage = false;
@@ -642,7 +755,7 @@ static bool begin_anew(const struct sherd_succession_env *env, uint16_t index,
 /* Whether a node that was marked out, and may retain shards, has yet to return. */
 static bool misses_a_node(const struct sherd_succession_env *env, const struct sherd_partition *p)
 {
-    uint32_t others = sherd_slots_below(sherd_partition_slots(p)) & ~p->voters;
+    uint32_t others = sherd_partition_code_slots(p) & ~p->voters;
 
     return slots_where(p, others, env->alive) != others;
 }
@@ -668,11 +781,7 @@ static uint32_t ready_learners(const struct sherd_succession_env *env, uint16_t 
 static bool could_follow(const struct sherd_succession_env *env, const struct sherd_partition *p,
                          const struct sherd_succession *plan, uint32_t voters)
 {
-    uint8_t alive = 0;
-
-    for (uint32_t rest = voters; rest != 0; rest &= rest - 1)
-        alive = (uint8_t)(alive + env->alive[plan->node[sherd_slots_first(rest)]]);
-    return alive >= p->k && is_traceable(env->m, p, voters) && can_be_retired(env, p) &&
+    return count_alive(env, plan->node, voters) >= p->k && is_traceable(env->m, p, voters) && can_be_retired(env, p) &&
            live_epochs(p, env->m->map->live) < SHERD_OPEN_EPOCHS_MAX;
 }
 
@@ -704,8 +813,8 @@ static bool salvage(const struct sherd_succession_env *env, uint16_t index, uint
     uint32_t ready = ready_learners(env, index);
     struct sherd_succession plan = *out;
 
-    plan.fresh = gone_slots(m, p, p->learners);
-    return_slots(env, index, sherd_slots_below(sherd_partition_slots(p)) & ~p->voters, &plan);
+    plan.fresh = gone_learners(m, p);
+    return_slots(env, index, sherd_partition_code_slots(p) & ~p->voters, &plan);
     for (uint32_t rest = plan.learners; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
 
@@ -753,6 +862,29 @@ static bool must_thaw(const struct sherd_succession_env *env, uint16_t index)
     return false;
 }
 
+static void fill_if_room(const struct sherd_succession_env *env, uint16_t index, struct sherd_succession *out)
+{
+    const struct sherd_map *map = env->m->map;
+    struct sherd_succession filled = *out;
+
+    fill(env, index, &filled);
+    if (has_room(map, &map->partitions[index], filled.voters, filled.learners)) *out = filled;
+}
+
+/* The stand-in lacks values, and must leave in the map that closes the older epochs. */
+static void dismiss(const struct sherd_succession_env *env, uint16_t index, struct sherd_succession *out)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t voters = out->voters & sherd_partition_code_slots(p);
+
+    out->epoch = out->clean = !env->is_stuck && can_be_live(env, p, voters);
+    if (!out->clean) return;
+    out->voters = voters;
+    out->learners = 0;
+    relieve(env->m, p, out);
+    fill_if_room(env, index, out);
+}
+
 bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t index,
                            struct sherd_succession *out)
 {
@@ -768,14 +900,15 @@ bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t inde
     admit(env, index, out);
     if (sherd_slots_count(out->voters) < p->k || !is_traceable(m, p, ~out->fresh))
         return plan_shortage(env, index, out);
-    vacate(env, index, out);
-    struct sherd_succession filled = *out;
-    fill(env, index, &filled);
-    if (has_room(m->map, p, filled.voters, filled.learners)) *out = filled;
+    recall(env, index, out);
+    if (!park(env, index, out)) vacate(env, index, out);
+    relieve(env->m, p, out);
+    fill_if_room(env, index, out);
     if (has_new_holders(p, out)) fit(env, p, out);
     out->epoch = has_new_holders(p, out) || must_thaw(env, index);
     out->clean = !out->epoch && out->fresh == 0 && awaits_scan(m->map, p) &&
                  (env->paced || (env->scanned && !env->sealing)) && is_scanned(m, index);
+    if (out->clean && sherd_partition_has_stand_in(p)) dismiss(env, index, out);
     return out->epoch || out->clean || out->fresh != 0;
 }
 
@@ -816,9 +949,9 @@ void sherd_succession_apply(struct sherd_map *next, uint16_t index,
             p->incarnation[slot] = 0;
         }
     }
-    if (plan->epoch) sherd_succession_open_epoch(next, p, plan->reset);
     if (plan->clean) {
         p->open[0] = p->open[p->open_count - 1];
         p->open_count = 1;
     }
+    if (plan->epoch) sherd_succession_open_epoch(next, p, plan->reset);
 }

@@ -10,15 +10,19 @@
  * - lost: fewer than k voters with their state, or too few of an open epoch for any answer to be
  *   fresh: nothing changes but the mark, until accept-loss. A store first waits for learners that
  *   are not heard, and would make up k voters.
+ * - park: where copies would be too few without a restarting voter, a stand-in votes instead, and
+ *   the voter keeps its memory. It is recalled when it is back (coord/map/stand_in.h).
  * - vacate: a node out too long leaves its slot, if the rest can go on without it; those whose disk
  *   is full or fails go with it, or for a learner, where nobody could write otherwise. Where so
  *   many leave that a value might go with them, only after an audit (audit.h). A node with a disk
  *   is given move_after_ms. It is given only needed_after_ms if writes need its absence and are
  *   possible without it, or if a cache runs out of space because tombstones cannot be collected.
  * - fill: a slot without a voter goes to a node that retains its shards, else back to its node, or
- *   to a spare one, as learner. A draining node is a spare only where there is no other.
+ *   to a spare one, as learner. A draining node is a spare only where there is no other, and one
+ *   that retains shards of another slot only after it has offered them.
  * - thaw: a partition that holds ballots from the future gets a new epoch.
- * - clean: a scanned partition forgets its older epochs, even if some slot still learns.
+ * - clean: a scanned partition forgets its older epochs, even if some slot still learns. It
+ *   dismisses its stand-in with them.
  *
  * A partition that is live changes its epoch only when enough nodes are heard to make the new one
  * live at once: a map that waits for an absent voter would stop even the reads that go on now.

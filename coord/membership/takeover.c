@@ -116,6 +116,13 @@ static bool has_quorum(const struct sherd_membership *m, uint16_t index, const b
     return is_proof(m, quorum, count, sealers) && count > quorum.n - quorum.r;
 }
 
+static bool has_leases(const struct sherd_membership *m, const struct sherd_partition *p)
+{
+    for (const struct sherd_epoch *x = p->open; x < p->open + p->open_count; x++)
+        if (sherd_seal_has_lease(m, sherd_epoch_quorum(p, x))) return true;
+    return false;
+}
+
 uint16_t sherd_takeover_awaited(const struct sherd_membership *m)
 {
     bool sealers[SHERD_NODES_MAX] = {0};
@@ -128,7 +135,7 @@ uint16_t sherd_takeover_awaited(const struct sherd_membership *m)
 
         if (has_quorum(m, i, sealers)) continue;
         if (!have_all_sealed(m, p) || awaits_old_holder(m, p) ||
-            (sherd_seal_has_lease(m, sherd_partition_quorum(p)) && !is_half(m, sealers, false) && is_half(m, sealers, true)))
+            (has_leases(m, p) && !is_half(m, sealers, false) && is_half(m, sealers, true)))
             awaited++;
     }
     return awaited;

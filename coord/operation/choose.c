@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "coord/base/assert.h"
+#include "coord/map/stand_in.h"
 
 /* The place of `ballot`, made if there is none; NULL when it is lower than all that fit. */
 static struct sherd_seen *place_of(struct sherd_answers *a, const struct sherd_entry *e)
@@ -103,7 +104,7 @@ static enum standing standing_of(const struct sherd_partition *p, const struct s
     const struct sherd_epoch *x = epoch_of(p, seen->ballot.epoch);
 
     /* It may be one that a learner has retained (retained.h). */
-    if (seen->ballot.epoch < p->epoch && (seen->holds & p->voters) == 0) return SKIP;
+    if (seen->ballot.epoch < p->epoch && (seen->holds & sherd_partition_survivors(p)) == 0) return SKIP;
     if (seen->committed != 0) return is_fresh(p, a, seen->ballot.epoch) ? COMPLETE : UNCLEAR;
     /* From before the last clean epoch: the scan left nothing possible behind. */
     if (!x) return seen->ballot.epoch > p->epoch ? UNCLEAR : SKIP;
@@ -137,7 +138,7 @@ void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a
                   struct sherd_choice *out)
 {
     enum sherd_verdict unclear =
-        (p->voters & ~a->heard) != 0 ? SHERD_CHOICE_WAIT : SHERD_CHOICE_LOST;
+        (sherd_partition_survivors(p) & ~a->heard) != 0 ? SHERD_CHOICE_WAIT : SHERD_CHOICE_LOST;
 
     *out = (struct sherd_choice){.verdict = unclear};
     if (!is_fresh(p, a, p->epoch)) return;

@@ -42,7 +42,7 @@ struct sherd_finisher {
  * So it needs room for all that the nodes of its key can hold: 9 KiB at 4+2, 48 KiB at most. */
 static inline size_t sherd_finisher_room_bytes(const struct sherd_partition *p)
 {
-    return (size_t)sherd_partition_slots(p) * SHERD_ENTRIES_MAX * sizeof(struct sherd_seen);
+    return (size_t)sherd_code_width(p->k, p->m) * SHERD_ENTRIES_MAX * sizeof(struct sherd_seen);
 }
 
 /* Most operations never use that room: the owner lends it before it sends the first PROMISE, and

@@ -60,7 +60,7 @@ uint8_t sherd_op_least_voters(const struct sherd_operation *op, uint8_t min_shar
 {
     uint8_t q = sherd_partition_quorum(op->partition).q;
 
-    return min_shards > q && !sherd_partition_has_stand_ins(op->partition) ? min_shards : q;
+    return min_shards > q && !sherd_partition_counts_learners(op->partition) ? min_shards : q;
 }
 
 uint32_t sherd_op_choose_members(const struct sherd_turn *t, uint32_t heard, uint8_t least)
@@ -92,7 +92,7 @@ void sherd_op_name_members(const struct sherd_operation *op, uint32_t members,
                            struct sherd_meta *meta)
 {
     const struct sherd_partition *p = op->partition;
-    uint8_t k = sherd_quorum_k_for(sherd_slots_count(members), p->m);
+    uint8_t k = sherd_quorum_k_for(sherd_slots_count(members), p->k, p->m);
 
     if (meta->flags & SHERD_META_WHOLE) k = 1;
     meta->left_out = p->voters & ~members;

@@ -167,12 +167,15 @@ static void repair(struct sherd_turn *t)
     const struct sherd_seen *seen = op->reader.choice.seen;
     uint32_t meant =
         op->only_voters ? op->partition->voters : sherd_partition_holders(op->partition);
-    uint32_t heard = op->reader.answers.heard & meant;
 
     if (!seen) {
         sherd_op_finish(t, SHERD_OK);
         return;
     }
+    meant &= sherd_partition_code_slots(op->partition) | seen->holds; /* a stand-in gets no more */
+
+    uint32_t heard = op->reader.answers.heard & meant;
+
     if (!op->recodes && ((heard == meant &&
         sherd_partition_can_recode(op->partition, &seen->meta, t->env->wall_ms)) || is_recovered(op))) {
         op->recodes = true;
@@ -201,7 +204,7 @@ static void shed(struct sherd_turn *t)
     struct sherd_operation *op = t->op;
     const struct sherd_choice *choice = &op->reader.choice;
     const struct sherd_seen *seen = choice->seen;
-    uint32_t all = sherd_slots_below(sherd_partition_slots(op->partition));
+    uint32_t all = sherd_partition_code_slots(op->partition);
     uint32_t data = sherd_slots_below(op->partition->k);
 
     if (!seen || choice->passed_over || !sherd_ballot_equal(seen->version, op->expected) ||

@@ -378,7 +378,7 @@ static void on_read(struct step *s)
 {
     s->answer->kind = SHERD_STATE;
     s->change->shown = sherd_record_show(s->record);
-    show(s, (s->r->flags & SHERD_WITH_SHARD) != 0, false);
+    show(s, (s->r->flags & SHERD_WITH_SHARD) != 0, (s->r->flags & SHERD_SALVAGING) != 0);
 }
 
 static bool is_promise_needed(const struct sherd_record *record, struct sherd_ballot floor)

@@ -92,11 +92,12 @@ static bool take_over(struct sherd_partitions *all, const struct sherd_map *map,
     mine->slot = holds ? (uint8_t)slot : incoming != 0 ? p->move.slot : 0;
     mine->voter = holds && sherd_slots_has(p->voters, (uint8_t)slot);
     if (!keeps) mine->retained = 0;
-    if (holds) mine->retained |= sherd_retained_of(mine->slot, mine->voter);
+    if (holds && slot < sherd_partition_slots(p)) /* a stand-in has too little to retain */
+        mine->retained |= sherd_retained_of(mine->slot, mine->voter);
     mine->named = is_named(p, all->node);
     mine->salvage = p->salvage;
     mine->needs_lease = holds && sherd_quorum_needs_lease(sherd_partition_quorum(p), nodes);
-    mine->has_all_voters = p->voters == sherd_slots_below(sherd_partition_slots(p));
+    mine->has_all_voters = p->voters == sherd_partition_code_slots(p);
     mine->clean = sherd_partition_is_clean(p);
     mine->lost = p->lost != 0;
     mine->holders = sherd_partition_holders(p);

@@ -12,6 +12,7 @@
 #include "coord/membership/takeover.h"
 #include "server/keeper/node_list.h"
 #include "server/keeper/stored_map.h"
+#include "coord/map/stand_in.h"
 
 enum {
     ADOPTED_MS = 2000, /* the time that other nodes have to show a newer map than one node did */
@@ -181,8 +182,8 @@ static void log_map(const struct sherd_map *map)
         const struct sherd_partition *p = &map->partitions[i];
         if (p->k == 0) continue; /* its namespace was dropped */
         if (p->epoch == map->version) changed++;
-        if (p->learners != 0) learning++;
-        if (sherd_partition_holders(p) != sherd_slots_below(sherd_partition_slots(p))) vacant++;
+        if (sherd_partition_rebuilders(p) != 0) learning++;
+        if ((sherd_partition_code_slots(p) & ~sherd_partition_holders(p)) != 0) vacant++;
         if (p->open_count > 1) open++;
         if (p->lost) lost++;
     }

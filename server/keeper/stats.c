@@ -12,6 +12,8 @@
 #include "coord/membership/succession.h"
 #include "coord/membership/takeover.h"
 #include "server/keeper/rebalance/report.h"
+#include "coord/map/stand_in.h"
+#include "coord/map/survivors.h"
 
 static json_t *number(uint64_t n) { return json_integer((json_int_t)n); }
 
@@ -81,8 +83,8 @@ static json_t *partitions_json(const struct sherd_map *map)
         if (sherd_partition_is_clean(p)) clean++;
         if (p->lost) lost++;
         if (!p->lost && p->epoch > map->live) sealing++;
-        if (p->learners != 0) learning++;
-        if (sherd_partition_holders(p) != sherd_slots_below(sherd_partition_slots(p))) vacant++;
+        if (sherd_partition_rebuilders(p) != 0) learning++;
+        if ((sherd_partition_code_slots(p) & ~sherd_partition_holders(p)) != 0) vacant++;
         if (p->open_count > open) open = p->open_count;
     }
     return json_pack("{s:i,s:i,s:i,s:i,s:i,s:i,s:i}", "total", total, "clean", clean, "sealing",
@@ -98,17 +100,18 @@ static json_t *without_quorum_json(const struct sherd_keeper_authority *a)
 
     for (uint16_t i = 0; i < m->map->partition_count && m->map->version != 0; i++) {
         const struct sherd_partition *p = &m->map->partitions[i];
-        unsigned heard = 0;
+        uint32_t heard = 0;
 
         if (p->k == 0 || p->lost) continue;
-        for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+        for (uint32_t rest = sherd_partition_survivors(p); rest != 0; rest &= rest - 1) {
             uint8_t slot = sherd_slots_first(rest);
 
-            heard += sherd_member_is_alive(&m->members[p->node[slot]], a->now_ms) &&
-                     !sherd_seal_is_gone(m, i, p->node[slot], p->incarnation[slot]);
+            if (sherd_member_is_alive(&m->members[p->node[slot]], a->now_ms) &&
+                     !sherd_seal_is_gone(m, i, p->node[slot], p->incarnation[slot]))
+                heard |= sherd_slot(slot);
         }
-        to_write += heard < sherd_partition_quorum(p).q;
-        to_read += heard < sherd_partition_quorum(p).r;
+        to_write += sherd_slots_count(heard & p->voters) < sherd_partition_quorum(p).q;
+        to_read += !sherd_partition_is_readable(p, heard);
     }
     return json_pack("{s:i,s:i}", "to_write", to_write, "to_read", to_read);
 }
@@ -121,9 +124,9 @@ static bool is_worn(const struct sherd_membership *m, uint16_t index)
     const struct sherd_namespace *ns = sherd_namespaces_of_partition(&m->map->namespaces, index);
 
     if (p->k == 0 || p->lost || !ns || sherd_namespace_is_expendable(ns)) return false;
-    if (p->open_count < 2 && p->voters == sherd_slots_below(sherd_partition_slots(p))) return false;
-    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
-        if (!sherd_succession_suffices(m, p, p->voters & ~sherd_slot(sherd_slots_first(rest))))
+    if (p->open_count < 2 && p->voters == sherd_partition_code_slots(p)) return false;
+    for (uint32_t rest = sherd_partition_survivors(p); rest != 0; rest &= rest - 1)
+        if (!sherd_succession_suffices(m, p, sherd_partition_survivors(p) & ~sherd_slot(sherd_slots_first(rest))))
             return true;
     return false;
 }

@@ -1,5 +1,7 @@
 #include "server/recovery/census.h"
 
+#include "coord/map/stand_in.h"
+
 enum { PERIOD_MS = 100 };
 
 struct findings {
@@ -41,10 +43,10 @@ static void examine(struct findings *f, const struct sherd_sealed *sealed, uint1
     for (uint8_t i = 0; slot < 0 && i < sherd_partition_slots(p); i++)
         if (p->node[i] == t->self) is_awaited = true;
     voters = count_reachable_voters(p, is_awaited, t);
-    f->degraded += voters < sherd_partition_slots(p);
+    f->degraded += voters < sherd_partition_slots(p) || p->voters != sherd_partition_code_slots(p);
     if (is_awaited) f->is_awaited = true;
     if (slot < 0) return;
-    if (!sherd_slots_has(p->voters, (uint8_t)slot)) f->is_learning = true;
+    if (sherd_slots_has(sherd_partition_rebuilders(p), (uint8_t)slot)) f->is_learning = true;
     if (p->open_count > 1 || !sherd_sealed_is_open(sealed, index)) f->is_unsettled = true;
     if (voters < sherd_partition_quorum(p).q) f->lacks_quorum = true;
 }

@@ -10,6 +10,7 @@
 #include "coord/base/bytes.h"
 #include "coord/map/retained.h"
 #include "coord/operation/rebuild.h"
+#include "coord/map/stand_in.h"
 
 enum {
     KEYS_A_TURN = 512,
@@ -371,7 +372,7 @@ static bool is_young(const struct sherd_pass *pass, const struct sherd_seen *see
 static bool is_even(const struct sherd_partition *p, const struct sherd_answers *a,
                     const struct sherd_seen *seen, uint64_t wall_ms)
 {
-    uint32_t all = p->voters & a->heard;
+    uint32_t all = p->voters & a->heard & sherd_partition_code_slots(p);
 
     return (all & ~seen->committed) == 0 && !sherd_partition_can_recode(p, &seen->meta, wall_ms) && !sherd_choose_recovered(p, a, seen) &&
            (sherd_meta_is_empty(&seen->meta, wall_ms) || (all & ~seen->shards & ~seen->shed) == 0);
@@ -483,8 +484,8 @@ static bool is_whole(const struct sherd_pass *pass, const struct sherd_partition
     /* A learner must have seen its own entries, too, to discard those that are stale. */
     if (pass->kind == SHERD_PASS_REBUILD && !sherd_slots_has(heard, pass->slot)) return false;
     if (pass->salvages) return sherd_choose_meets_all_writes(p, heard);
-    if ((p->voters & ~heard) == 0) return true;
-    return pass->kind == SHERD_PASS_REBUILD &&
+    if ((sherd_partition_survivors(p) & ~heard) == 0) return true;
+    return (pass->kind == SHERD_PASS_REBUILD || (p->voters & ~heard) == 0) &&
            sherd_choose_is_absent(p, heard, pass->turn->wall_ms);
 }
 

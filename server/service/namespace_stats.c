@@ -36,7 +36,8 @@ static json_t *describe(const struct sherd_namespace *ns, const struct sherd_par
         if (state->incarnation == 0 || state->holders == 0) continue; /* it only retains them */
         if (state->slot < ns->k) stored_bytes += shards.bytes;
         if (state->slot == sherd_slots_first(state->holders)) keys += shards.count;
-        if (!state->voter || state->lost) continue;
+        if (!state->voter || state->lost || state->slot >= ns->k + ns->m)
+            continue; /* or a stand-in */
         voter_slots++;
         voter_shards += shards.count;
         voter_bytes += shards.bytes;

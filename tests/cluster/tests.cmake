@@ -103,6 +103,7 @@ sherd_add_script(cluster rebuilt LONG TIMEOUT 400)
 sherd_add_script(cluster returning SECONDS 11 TIMEOUT 300)
 sherd_add_script(cluster revival PLAIN SECONDS 15)
 sherd_add_test(cluster schedule LONG BUSY LONG_ARGS --full ${harness})
+sherd_add_script(cluster stand_in PLAIN SECONDS 20)
 sherd_add_script(cluster wide LONG SECONDS 10 TIMEOUT 300)
 sherd_add_script(cluster wrong_shard PLAIN SECONDS 14)
 

@@ -141,6 +141,11 @@ static void draw_sizes(struct sim_cluster *c)
         if (c->nodes < 3) c->nodes = 3; /* the keeper acts only with most of the nodes */
         c->plan = (struct sim_plan){.storm_ms = 20 + sim_below(w, 100)};
     }
+    if (c->config.reboots) {
+        c->nodes++;
+        c->plan.away = false;
+        c->plan.storm_ms += sim_below(w, SIM_REBOOTS_STORM_MS);
+    }
     if (c->config.uploads) c->plan.storm_ms += SIM_UPLOADS_STORM_MS;
     if (c->config.full_cache) c->plan.storm_ms += SIM_CACHE_STORM_MS;
     c->default_partitions = c->partitions;
@@ -390,8 +395,11 @@ static void judge(struct sim_cluster *c)
 
 static void storm(struct sim_cluster *c, uint64_t time_ms)
 {
+    for (uint8_t key = 0; c->config.reboots && key < c->keys; key++)
+        sim_call(c, HISTORY_SET, key); /* the stand-in will lack these */
     c->calm = false;
     c->is_staged = true;
+    if (c->config.reboots) sim_faults_begin_reboots(c);
     if (c->config.straddle) sim_run_for(c, sim_straddle_storm(c));
     c->is_staged = false;
     if (c->config.namespaces) sim_namespaces_change(c);

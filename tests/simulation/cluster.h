@@ -148,6 +148,7 @@ struct sim_config {
     bool uploads;                /* some values are large ones (uploads.h) */
     bool rights;                 /* clients have limited rights, which change (rights.h) */
     bool moves;                  /* slots move in every schedule, not just in some (moves.h) */
+    bool reboots; /* node after node stays down until it is parked (coord/map/stand_in.h) */
     bool host;                   /* a whole host is lost while it writes (host.h) */
     bool trace;
     bool quiet;                    /* prints no history of a failure */
@@ -342,6 +343,7 @@ struct sim_node {
     struct sherd_partition_state states[SIM_PARTITIONS_MAX];
     const struct sim_map *map;
     uint8_t rebuilt[SHERD_PARTITIONS / 8], scanned[SHERD_PARTITIONS / 8];
+    uint32_t offered_in[SIM_PARTITIONS_MAX]; /* the epoch of its last offer of retained shards */
     uint8_t was_rebuilt[SHERD_PARTITIONS / 8]; /* of these, only this outlasts a stop */
     uint8_t roles[SIM_CLIENTS_MAX];            /* enum sim_role, as far as this node has heard */
     uint8_t calm_role;                         /* of the first client, in the calm */
@@ -476,6 +478,7 @@ struct sim_network {
     X(agreed, "... that ended because the summaries agreed")        \
     X(spared, "... and repairs that were dropped for that")         \
     X(discards, "retained entries discarded")                       \
+    X(stood_in, "entries that a stand-in took")                     \
     X(salvages, "partitions salvaged")                              \
     X(audits, "audits")                                             \
     X(audits_failed, "... that failed")                             \

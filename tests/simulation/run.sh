@@ -116,6 +116,9 @@ pieces() {
 2+1 500 --moves
 1+2 500 --moves
 1+2 500 --moves --takeover
+1+1 5000 --reboots
+1+1 1000 --reboots --takeover
+1+2 500 --reboots
 8+3 1000 --host
 4+2 3000 --host
 2+2 1000 --host
@@ -128,7 +131,7 @@ pieces() {
 3+2 10000
 2+2 24500
 2+1 40500
-1+2 40250
+1+2 33750
 1+1 5000
 LIST
 }

@@ -2,7 +2,7 @@
  *
  * Usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] [--rack]
  *                        [--straddle] [--expiry] [--cache] [--namespaces] [--uploads] [--rights]
- *                        [--moves] [--host]
+ *                        [--moves] [--host] [--reboots]
  *                        [--trace] [--shrink]
  * A failing schedule prints its seed and the command that replays it alone, and is then made short
  * and told as a story (--shrink does that for a schedule that is known to fail).
@@ -25,7 +25,7 @@ enum { RUNS_MAX = 1 << 30 };
 struct options {
     uint64_t seed, runs;
     unsigned k, m;
-    bool large, takeover, rack, straddle, expiry, cache, namespaces, uploads, rights, moves, host, trace,
+    bool large, takeover, rack, straddle, expiry, cache, namespaces, uploads, rights, moves, host, reboots, trace,
         shrink;
 };
 
@@ -33,7 +33,7 @@ static int usage(FILE *to)
 {
     fprintf(to, "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] "
                 "[--rack] [--straddle] [--expiry] [--cache] [--namespaces] [--uploads] [--rights] "
-                "[--moves] [--host] [--trace] [--shrink]\n");
+                "[--moves] [--host] [--reboots] [--trace] [--shrink]\n");
     return to == stdout ? 0 : 2;
 }
 
@@ -71,6 +71,7 @@ static bool parse_option(int c, struct options *o)
     case 'i': return o->rights = true;
     case 'm': return o->moves = true;
     case 'h': return o->host = true;
+    case 'b': return o->reboots = true;
     case 't': return o->trace = true;
     case 'k': return o->shrink = true;
     default: return false;
@@ -94,6 +95,7 @@ static bool parse(int argc, char **argv, struct options *o)
         {"rights",     no_argument,       NULL, 'i'},
         {"moves",      no_argument,       NULL, 'm'},
         {"host",       no_argument,       NULL, 'h'},
+        {"reboots",       no_argument,       NULL, 'b'},
         {"trace",      no_argument,       NULL, 't'},
         {"shrink",     no_argument,       NULL, 'k'},
         {NULL,         0,                 NULL, 0  }
@@ -110,7 +112,7 @@ static bool parse(int argc, char **argv, struct options *o)
     if (o->runs < 1 || o->runs > RUNS_MAX) return false;
     if (percent && o->runs > 1) o->runs = o->runs * percents / 100 + 1;
     return optind == argc && o->k >= 1 && o->k <= SIM_SLOTS_MAX && o->m <= SIM_SLOTS_MAX &&
-           o->k + o->m <= SIM_SLOTS_MAX;
+           sherd_code_width((uint8_t)o->k, (uint8_t)o->m) <= SIM_SLOTS_MAX;
 }
 
 /* The kinds of schedule that were asked for, each after `before`. */
@@ -119,6 +121,7 @@ static void print_modes(const struct options *o, const char *before)
     if (o->large) printf("%slarge", before);
     if (o->takeover) printf("%stakeover", before);
     if (o->rack) printf("%srack", before);
+    if (o->reboots) printf("%sreboots", before);
     if (o->straddle) printf("%sstraddle", before);
     if (o->expiry) printf("%sexpiry", before);
     if (o->cache) printf("%scache", before);
@@ -191,6 +194,7 @@ static bool run(const struct options *o, struct sim_code code, struct sim_code o
                                     .large = o->large,
                                     .takeover = o->takeover,
                                     .rack = o->rack,
+.reboots = o->reboots,
                                     .straddle = o->straddle,
                                     .expiry = o->expiry || o->cache,
                                     .full_cache = o->cache,

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "coord/map/placement.h"
+#include "coord/map/stand_in.h"
 #include "coord/map/survivors.h"
 
 static_assert((int)SHERD_WHATIF_NODES == (int)SHERD_NODES_MAX, "both are indexed by node id");
@@ -51,7 +52,7 @@ static struct holders sort_holders(const struct scene *s, const struct sherd_nam
         bool has_shards = answers && sherd_map_is_same_life(map, node, p->incarnation[slot],
                                                             s->survey->incarnation[node]);
 
-        if (has_shards) h.serving |= bit & p->voters;
+        if (has_shards) h.serving |= bit & sherd_partition_survivors(p);
         if (is_chosen) h.chosen |= bit;
         if (!s->remains[node]) h.absent |= bit;
         if ((answers && !has_shards) || (!s->remains[node] && is_volatile) ||
@@ -59,6 +60,7 @@ static struct holders sort_holders(const struct scene *s, const struct sherd_nam
             h.gone |= bit;
         if (is_taker(s, ns->pool, node)) h.spares--;
     }
+    if (sherd_partition_has_stand_in(p)) h.spares = 0; /* there is no slot for another */
     h.left = h.serving & ~h.chosen;
     return h;
 }
@@ -67,10 +69,9 @@ static enum sherd_fate fate_with(const struct sherd_namespace *ns, const struct 
                                  uint32_t slots)
 {
     struct sherd_quorum quorum = sherd_partition_quorum(p);
-    uint8_t count = sherd_slots_count(slots);
+    uint8_t count = sherd_slots_count(slots & p->voters);
 
-    if (count < quorum.r || !sherd_partition_is_traceable(p, p->open_count, slots))
-        return SHERD_FATE_UNREADABLE;
+    if (!sherd_partition_is_readable(p, slots)) return SHERD_FATE_UNREADABLE;
     if (count < quorum.q || count < sherd_namespace_min_shards(ns)) return SHERD_FATE_READ_ONLY;
     return SHERD_FATE_WORKS;
 }
@@ -84,11 +85,11 @@ static bool suffices(const struct sherd_partition *p, uint32_t slots)
 static bool is_lost(const struct sherd_namespace *ns, const struct sherd_partition *p,
                     const struct holders *h)
 {
-    if (p->lost || !suffices(p, p->voters & ~h->gone)) return true;
+    if (p->lost || !suffices(p, sherd_partition_survivors(p) & ~h->gone)) return true;
     /* A voter that is down has no shards of what is written meanwhile. */
     return fate_with(ns, p, h->serving) == SHERD_FATE_WORKS &&
-           sherd_slots_count(h->serving & ~h->gone) <
-               sherd_quorum_k_for(sherd_slots_count(h->serving), p->m);
+           sherd_slots_count(h->serving & p->voters & ~h->gone) <
+               sherd_quorum_k_for(sherd_slots_count(h->serving & p->voters), p->k, p->m);
 }
 
 /* The keeper cannot tell a lost node from one that is cut off, so the absent voters must be too

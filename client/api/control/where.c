@@ -60,7 +60,7 @@ static void assess(struct sherd_location *l, uint8_t value_k)
     /* The voters that stay must be enough for a read. */
     int spare_voters = answered - sherd_quorum_of(voters, l->k, m).r;
 
-    l->k = value_k != 0 ? value_k : sherd_quorum_k_for(answered, m);
+    l->k = value_k != 0 ? value_k : sherd_quorum_k_for(answered, l->k, m);
     l->survives = MAX(0, MIN(l->shards - l->k, spare_voters));
 }
 

@@ -91,7 +91,7 @@ static enum sherd_outcome fill_found(struct sherd_run *run, struct sherd_op *op)
     const struct sherd_partition *p = run->op.partition;
 
     if (!hand_over_found(run, op)) return SHERD_NO_MEMORY;
-    op->degraded = (p->voters & run->reachable) != sherd_slots_below(sherd_partition_slots(p));
+    op->degraded = (sherd_partition_code_slots(p) & ~(p->voters & run->reachable)) != 0;
     op->result.version = sherd_version_of(run->op.version);
     op->result.expires_ms = run->op.found.expires_ms;
     op->size = run->op.found.size;
@@ -163,8 +163,9 @@ static void fill_written(struct sherd_run *run, const struct sherd_interim *inte
     op->result.version = sherd_version_of(run->op.version);
     op->result.expires_ms = run->op.meta.expires_ms;
     op->size = run->op.meta.size;
-    op->shards_held = sherd_slots_count(run->op.held);
     op->shards_total = sherd_partition_slots(run->op.partition);
+    op->shards_held =
+        MIN(sherd_slots_count(run->op.held), op->shards_total); /* a stand-in's is extra */
     if (op->kind == SHERD_OP_TAKE) hand_over_found(run, op);
     if (interim->position != 0)
         fill_interim(interim, op);
@@ -208,6 +209,14 @@ static enum sherd_level level_of(const struct sherd_operation *op, uint8_t slot)
     return sherd_slots_has(op->reader.hot, slot) ? SHERD_LEVEL_BOTH : SHERD_LEVEL_DISK;
 }
 
+/* A stand-in that votes is shown in the place of the first holder that does not. */
+static uint8_t stood_in_by(const struct sherd_partition *p, uint8_t slot)
+{
+    bool stands_in = (p->voters & sherd_partition_extra_slot(p)) != 0;
+
+    return stands_in && slot == sherd_slots_first(~p->voters) ? sherd_partition_slots(p) : slot;
+}
+
 static void fill_slots(const struct sherd_run *run, struct sherd_op *op)
 {
     const struct sherd_partition *p = run->op.partition;
@@ -219,13 +228,15 @@ static void fill_slots(const struct sherd_run *run, struct sherd_op *op)
     op->partition = sherd_map_partition_of(run->op.map, run->op.key, run->op.key_hash);
     op->shards_total = op->slot_count;
     for (uint8_t i = 0; i < op->slot_count; i++) {
-        enum sherd_slot_state state = state_of(&run->op, i);
+        uint8_t slot = stood_in_by(p, i);
+        enum sherd_slot_state state = state_of(&run->op, slot);
         op->slots[i] = (struct sherd_slot_info){
-            .node = p->node[i],
+            .node = p->node[slot],
             .slot = i,
             .state = (uint8_t)state,
-            .learner = sherd_slots_has(p->learners, i),
-            .level = state == SHERD_SLOT_VACANT ? SHERD_LEVEL_NONE : (uint8_t)level_of(&run->op, i),
+            .learner = sherd_slots_has(p->learners, slot),
+            .level =
+                state == SHERD_SLOT_VACANT ? SHERD_LEVEL_NONE : (uint8_t)level_of(&run->op, slot),
         };
         if (state == SHERD_SLOT_HELD || state == SHERD_SLOT_PREPARED) op->shards_held++;
     }

@@ -87,8 +87,8 @@ static enum sherd_challenge_result decode(const struct sherd_challenge *c,
     }
 
     struct sherd_joined joined = {.value = malloc(sherd_meta_coded_size(&c->newest.meta))};
-    int rc = joined.value ? sherd_shards_join(c->codes.list[k][c->k + c->m - k], chosen, size,
-                                              &c->newest.meta, &joined)
+    int rc = joined.value ? sherd_shards_join(c->codes.list[k][sherd_code_width(c->k, c->m) - k],
+                                              chosen, size, &c->newest.meta, &joined)
                           : -ENOMEM;
 
     free(joined.value);

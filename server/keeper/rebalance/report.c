@@ -21,7 +21,7 @@ static json_t *moved_json(const struct sherd_membership *m)
 /* Whether every slot votes, with all that it had in each open epoch. A hand-over keeps that so. */
 static bool is_whole(const struct sherd_partition *p)
 {
-    if (p->lost || p->voters != sherd_slots_below(sherd_partition_slots(p))) return false;
+    if (p->lost || p->voters != sherd_partition_code_slots(p)) return false;
     for (uint32_t i = 0; i < p->open_count; i++)
         for (uint8_t slot = 0; slot < sherd_partition_slots(p); slot++)
             if (p->open[i].incarnation[slot] != p->incarnation[slot]) return false;

@@ -26,7 +26,9 @@ static void call(struct sherd_offer *o, uint16_t node, struct sherd_request r,
 
 static void on_repaired(void *context, struct sherd_bytes, enum sherd_outcome outcome)
 {
-    end_step(context, outcome == SHERD_OK);
+    struct sherd_offer *o = context;
+
+    end_step(o, outcome == SHERD_OK || !o->releases); /* else a rebuild or a scan is yet to come */
 }
 
 static void on_inserted(void *context, const struct sherd_answer *answer)
@@ -89,7 +91,10 @@ static void begin(struct sherd_offer *o, const struct sherd_sealed *sealed)
         const struct sherd_partition *p = &sealed->map->partitions[o->partition];
         uint8_t retained = atomic_load(&t->signals->retained[o->partition]);
 
-        if (retained == 0 || !sherd_retained_is_surplus(p, t->self)) continue;
+        o->releases = retained != 0 && sherd_retained_is_surplus(p, t->self);
+        if (!o->releases && !(sherd_retained_is_in_the_way(p, t->self, retained) &&
+                              sherd_retained_awaits_offer(sealed->report.retained[o->partition])))
+            continue;
         o->slot = sherd_retained_slot(retained);
         o->holder = p->node[o->slot];
         o->epoch = p->epoch;
@@ -105,17 +110,19 @@ static void begin(struct sherd_offer *o, const struct sherd_sealed *sealed)
     o->due_ms = t->now_ms + IDLE_MS;
 }
 
-static void end(struct sherd_offer *o, bool is_complete)
+static void end(struct sherd_offer *o, struct sherd_sealed *sealed, bool is_complete)
 {
     sherd_offer_fini(o);
-    if (is_complete)
+    if (!is_complete)
+        o->due_ms = o->turn->now_ms + IDLE_MS;
+    else if (o->releases)
         call(o, o->turn->self, (struct sherd_request){.kind = SHERD_RELEASE, .since = o->partition},
              on_released);
-    else
-        o->due_ms = o->turn->now_ms + IDLE_MS;
+    else if (sealed->map->partitions[o->partition].epoch == o->epoch)
+        sealed->report.retained[o->partition] |= SHERD_RETAINED_OFFERED;
 }
 
-bool sherd_offer_turn(struct sherd_offer *o, const struct sherd_sealed *sealed,
+bool sherd_offer_turn(struct sherd_offer *o, struct sherd_sealed *sealed,
                       const struct sherd_turn *t)
 {
     o->turn = t;
@@ -130,7 +137,7 @@ bool sherd_offer_turn(struct sherd_offer *o, const struct sherd_sealed *sealed,
         if (state == SHERD_LISTING_KEY)
             look_at_key(o);
         else
-            end(o, state == SHERD_LISTING_END && !o->has_failed);
+            end(o, sealed, state == SHERD_LISTING_END && !o->has_failed);
     }
     return false;
 }

@@ -20,11 +20,12 @@ struct sherd_offer {
     uint32_t epoch, size;
     uint16_t partition, holder;
     uint8_t slot;
+    bool releases; /* the node then drops them; else it reports that it may */
     bool is_waiting, has_failed;
 };
 
 /* Returns whether it has more to do at once. */
-bool sherd_offer_turn(struct sherd_offer *o, const struct sherd_sealed *sealed,
+bool sherd_offer_turn(struct sherd_offer *o, struct sherd_sealed *sealed,
                       const struct sherd_turn *t);
 void sherd_offer_fini(struct sherd_offer *o);
 

@@ -370,14 +370,8 @@ expect 0 sherd cluster kill 1 --dir "$cluster"
 expect 0 sherd cluster kill 2 --dir "$cluster"
 expect 0 sherd cluster start 1 --dir "$cluster"
 expect 0 sherd get during;                    prints one-down
-# Its rebuild waits for the other: it is not whole for having nothing to do.
-status_says 'node 1 has 256 partitions whose rebuild has not begun'; prints pending
-timeout 300 "$sherd" recover 1 --watch >/dev/null 2>"$work/waits" &
-watcher=$!
-for _ in $(seq 200); do grep -q "says why" "$work/waits" || sleep 0.1; done
-grep -q "node 1 waits; 'sherd status' says why" "$work/waits" || fail "recover: $(cat "$work/waits")"
+expect 0 sherd recover 1 --watch;             prints "node 1 votes everywhere"
 expect 0 sherd cluster start 2 --dir "$cluster"
-wait $watcher || fail "recover, which had to wait: $(cat "$work/waits")"
 expect 0 sherd recover 2 --watch
 expect 0 sherd status --wait 30;              prints "healthy"
 expect 0 sherd cluster kill 2 --dir "$cluster"

@@ -60,3 +60,16 @@ echo '== spares have taken its slots'
 lose_values 4
 status_says '"degraded_in_map":0,"learning":0,"unclean":0' --json
 all_come_back
+stop_servers --purge
+rm -rf "$cluster"
+
+echo '== it is needed at once for the slots of another'
+lose_values 4
+status_says '"degraded_in_map":0,"learning":0,"unclean":0' --json
+node kill 3
+status_says '"degraded_in_map":[1-9][0-9]*,"learning":0,"unclean":0' --json
+node start 1
+status_says '"degraded_in_map":0,"learning":0,"unclean":0' --json
+node kill 1
+node start 3
+all_come_back

@@ -15,6 +15,7 @@
 #include "tests/simulation/scenarios/namespaces.h"
 #include "tests/simulation/scenarios/transactions.h"
 #include "tests/simulation/scenarios/uploads.h"
+#include "coord/map/stand_in.h"
 
 enum {
     TIMEOUT_US = 2000 * SIM_MS,
@@ -288,7 +289,7 @@ static void look_for_job(struct sim_node *n, uint16_t index)
 {
     const struct sherd_partition_state *mine = &n->states[index];
     const struct sherd_partition *p = partition_of(n, index);
-    bool learner = mine->incarnation != 0 && !mine->voter;
+    bool learner = mine->incarnation != 0 && sherd_slots_has(sherd_partition_rebuilders(p), mine->slot);
     bool scanner =
         mine->voter && sherd_partition_needs_scan(p) && sherd_slots_first(p->voters) == mine->slot;
 

@@ -176,6 +176,7 @@ static void configure(struct sim_keeper *k)
 static uint32_t needed_after_ms(const struct sim_cluster *c)
 {
     if (c->config.host) return SHERD_NEEDED_AFTER_MS;
+    if (c->config.reboots) return NEEDED_AFTER_MS;
     return c->plan.away || c->config.seed % 4 == 0 ? 0 : NEEDED_AFTER_MS;
 }
 

@@ -17,6 +17,7 @@
 #include "tests/simulation/scenarios/rights.h"
 #include "tests/simulation/scenarios/uploads.h"
 #include "tests/simulation/story.h"
+#include "coord/map/retained.h"
 
 enum { TICK_US = 100 * SIM_MS, PAGE_BYTES = SIM_MESSAGE_BYTES_MAX - 1024 };
 
@@ -221,6 +222,14 @@ static void note_code(struct sim_cluster *c, const struct sherd_meta *meta)
     sim_losses_judge_map(c, c->keeper.file->map);
 }
 
+static void note_stand_in(struct sim_node *n, const struct sherd_request *r, int key)
+{
+    if (r->slot < sherd_partition_slots(&n->map->map->partitions[r->partition])) return;
+    n->cluster->counts->stood_in++;
+    if (r->kind == SHERD_INSERT && n->cells[key].record.count == 0)
+        sim_fail(&n->cluster->world, "key %d is copied to the stand-in", key);
+}
+
 /* For half of the epochs, nodes and keys, a value is refused for lack of credit instead of space.
  * So an attempt meets either refusal, or both. */
 static bool is_refused_for_credit(const struct sim_node *n, const struct sherd_request *r)
@@ -319,6 +328,7 @@ static bool serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
     if (a.kind == SHERD_NACK && a.reason == SHERD_REASON_DIFFERENT)
         sim_fail(&c->world, "two values under one ballot of key %d", key);
     if (change.put) sim_markers_note(n, r, key);
+    if (change.put) note_stand_in(n, r, key);
     if (change.put) note_code(c, &r->meta);
     if (change.committed || change.put_committed) sim_markers_note_decided(c, &record, key);
     if (change.stripped) note_shed(c);
@@ -587,7 +597,7 @@ void sim_node_report(struct sim_node *n)
                                           n->states[i].forgotten))
             report.forgotten[i / 8] |= (uint8_t)(1u << i % 8);
     for (uint16_t i = 0; i < n->cluster->partitions; i++)
-        report.retained[i] = n->states[i].retained;
+        report.retained[i] = n->states[i].retained | (n->states[i].retained != 0 && n->offered_in[i] == n->states[i].epoch ? SHERD_RETAINED_OFFERED : 0);
     sim_clocks_report_frozen(n, report.frozen);
     r.body.size = sherd_report_encode(&report, room, sizeof(room));
     SHERD_ASSERT(r.body.size != 0);
@@ -661,6 +671,7 @@ void sim_node_stop(struct sim_node *n)
     sim_trace(&n->cluster->world, "node %u: stops", n->id);
     n->up = false;
     memset(n->rebuilt, 0, sizeof(n->rebuilt));
+    memset(n->offered_in, 0, sizeof(n->offered_in));
     memset(n->scanned, 0, sizeof(n->scanned));
     memset(n->mirrors, 0, sizeof(n->mirrors));
     n->read_lease = (struct sherd_read_lease){0};

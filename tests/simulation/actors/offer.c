@@ -37,9 +37,10 @@ void sim_offer_look(struct sim_node *n, uint16_t index)
 {
     struct sim_cluster *c = n->cluster;
     const struct sherd_partition *p = &n->map->map->partitions[index];
+    bool releases = sherd_retained_is_surplus(p, n->id);
 
     if (!sherd_partitions_only_retains(&n->all, index, p->epoch) ||
-        !sherd_retained_is_surplus(p, n->id))
+        !(releases || sherd_retained_is_in_the_way(p, n->id, n->states[index].retained)))
         return;
 
     struct sim_node *holder = &c->node[p->node[sherd_retained_slot(n->states[index].retained)]];
@@ -47,5 +48,7 @@ void sim_offer_look(struct sim_node *n, uint16_t index)
 
     for (uint8_t key = 0; key < c->names && !is_pending; key++)
         is_pending = sim_partition_of(c, key) == index && offer_key(n, holder, key);
-    if (!is_pending) sim_node_forget(n, index);
+    if (is_pending) return;
+    n->offered_in[index] = p->epoch;
+    if (releases) sim_node_forget(n, index);
 }

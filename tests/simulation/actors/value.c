@@ -24,7 +24,7 @@ bool sim_value_read(const uint8_t *bytes, size_t size, int64_t *value)
 void sim_value_encode(const struct sim_code *code, uint8_t k, const uint8_t *bytes, size_t size,
                       struct sim_shards *out)
 {
-    int slots = code->k + code->m;
+    int slots = sherd_code_width(code->k, code->m);
     uint8_t scratch[2 * SIM_VALUE_BYTES_MAX];
     const void *data[SIM_SLOTS_MAX];
     void *parity[SIM_SLOTS_MAX];
@@ -44,7 +44,7 @@ void sim_value_encode(const struct sim_code *code, uint8_t k, const uint8_t *byt
 bool sim_code_open(struct sim_code *code)
 {
     for (uint8_t k = 1; k <= code->k; k++)
-        if (sherd_ecc_new(k, (uint8_t)(code->k + code->m - k), &code->ecc[k]) < 0) return false;
+        if (sherd_ecc_new(k, (uint8_t)(sherd_code_width(code->k, code->m) - k), &code->ecc[k]) < 0) return false;
     return true;
 }
 

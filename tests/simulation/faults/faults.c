@@ -72,15 +72,41 @@ static uint64_t duration(struct sim_cluster *c)
     return sim_below(&c->world, limits[sim_below(&c->world, 4)]);
 }
 
+static void leave(struct sim_cluster *c, uint8_t node)
+{
+    if (!c->node[node].up) return;
+    sim_node_stop(&c->node[node]);
+    tell_all(c, node);
+}
+
 static void stop_node(struct sim_cluster *c)
 {
     uint8_t node = (uint8_t)sim_below(&c->world, c->nodes);
 
     if (!c->node[node].up) return;
     c->counts->stops++;
-    sim_node_stop(&c->node[node]);
-    tell_all(c, node);
+    leave(c, node);
     sim_after(&c->world, duration(c), start_later, c, node);
+}
+
+static void reboot(void *context, uint64_t least_us)
+{
+    struct sim_cluster *c = context;
+    uint8_t node = (uint8_t)sim_below(&c->world, c->nodes);
+    uint64_t time_us = least_us + sim_below(&c->world, 2 * (uint64_t)SIM_SECOND);
+
+    if (c->calm) return;
+    leave(c, node);
+    sim_after(&c->world, time_us, start_later, c, node);
+    sim_after(&c->world, time_us + duration(c), reboot, c, SIM_SECOND);
+}
+
+void sim_faults_begin_reboots(struct sim_cluster *c)
+{
+    uint64_t marked_out_us = (2 + sim_below(&c->world, 3)) * SIM_SECOND;
+
+    reboot(c, marked_out_us);
+    sim_run_for(c, marked_out_us);
 }
 
 static void pause_node(struct sim_cluster *c)
@@ -495,13 +521,6 @@ static uint32_t choose_away(struct sim_cluster *c)
     return away;
 }
 
-static void leave(struct sim_cluster *c, uint8_t node)
-{
-    if (!c->node[node].up) return;
-    sim_node_stop(&c->node[node]);
-    tell_all(c, node);
-}
-
 void sim_faults_take_away(struct sim_cluster *c, uint32_t nodes, bool loses_state)
 {
     c->away |= nodes;
@@ -513,12 +532,14 @@ void sim_faults_take_away(struct sim_cluster *c, uint32_t nodes, bool loses_stat
     }
 }
 
-void sim_faults_return(struct sim_cluster *c)
+void sim_faults_bring_back(struct sim_cluster *c, uint32_t nodes)
 {
     for (uint8_t i = 0; i < c->nodes; i++)
-        if (c->away >> i & 1) start_node(c, i);
-    c->away = 0;
+        if (nodes >> i & 1) start_node(c, i);
+    c->away &= ~nodes;
 }
+
+void sim_faults_return(struct sim_cluster *c) { sim_faults_bring_back(c, c->away); }
 
 void sim_faults_end(struct sim_cluster *c)
 {

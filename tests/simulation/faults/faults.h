@@ -11,7 +11,13 @@ void sim_faults_start(struct sim_cluster *c);
 void sim_faults_end(struct sim_cluster *c);
 /* These nodes stop until sim_faults_return(). */
 void sim_faults_take_away(struct sim_cluster *c, uint32_t nodes, bool loses_state);
+void sim_faults_bring_back(struct sim_cluster *c, uint32_t nodes);
 void sim_faults_return(struct sim_cluster *c);
+
+enum { SIM_REBOOTS_STORM_MS = 8000 };
+
+/* Stops a node, and runs until it may have been marked out. Others follow until the calm. */
+void sim_faults_begin_reboots(struct sim_cluster *c);
 
 /* m of the nodes lose their state at once, but none where fewer than k voters would
  * keep theirs: false. */

@@ -1,6 +1,7 @@
 #include "tests/simulation/scenarios/audit.h"
 
 #include "tests/simulation/network.h"
+#include "coord/map/stand_in.h"
 
 void sim_audit_cut_off(struct sim_cluster *c, uint8_t node, uint64_t time_us)
 {
@@ -129,14 +130,15 @@ static void judge_key(struct sim_cluster *c, uint8_t key)
 {
     uint16_t index = sim_partition_of(c, key);
     const struct sherd_partition *p = &c->keeper.map->partitions[index];
-    uint32_t stay = c->keeper.next->partitions[index].voters;
+    const struct sherd_partition *next = &c->keeper.next->partitions[index];
+    uint32_t stay = sherd_partition_survivors(next) & sherd_partition_holders(p);
     struct sherd_seen seen[SHERD_SEEN_MAX];
     struct sherd_answers answers;
     uint32_t shards;
 
-    if (c->keeper.next->partitions[index].k == 0) return; /* its namespace is dropped */
+    if (next->k == 0) return; /* its namespace is dropped */
     if (p->lost || p->epoch > c->keeper.map->live || intact_of(c, index, stay) != stay) return;
-    answers = answers_of(c, key, intact_of(c, index, p->voters | stay), seen);
+    answers = answers_of(c, key, intact_of(c, index, sherd_partition_survivors(p) | stay), seen);
     if (answers.count == 0 || seen[0].committed == 0) return;
     shards = sherd_answers_supply(&answers, seen).shards;
 

@@ -162,6 +162,56 @@ static bool is_any_absent_awaited(const struct sim_cluster *c, const struct host
     return c->config.code.k <= c->config.code.m && c->keeper.machine.due_ms != 0;
 }
 
+static void bring_back(struct sim_cluster *c)
+{
+    memset(c->network.cut_until_us, 0, sizeof(c->network.cut_until_us));
+    sim_faults_return(c);
+}
+
+/* Two copies, both needed for a write, on more nodes. A draining node is not waited for. */
+static bool uses_stand_ins(const struct sherd_map *map)
+{
+    const struct sherd_namespace *ns = map->namespaces.list;
+
+    for (uint16_t i = 0; i < map->node_count; i++)
+        if (map->nodes[i].state != SHERD_NODE_ACTIVE) return false;
+    return ns->k == 1 && ns->m == 1 && sherd_namespace_min_shards(ns) == 2 && map->node_count > 2;
+}
+
+/* The host may return, and others restart in turn. At any moment of that,
+ * any one node may lose its disk. Returns whether one has. */
+static bool restart_in_turn(struct sim_cluster *c, const struct sherd_map *map, struct host h)
+{
+    for (uint64_t left = sim_below(&c->world, 4); left > 0; left--) {
+        bring_back(c);
+        h.nodes = 0;
+        sim_run_for(c,
+                    sim_below(&c->world, sim_below(&c->world, 2) == 0 ? SIM_SECOND : 20 * SIM_MS));
+        if (sim_below(&c->world, 2) == 0) break;
+        h.nodes = draw_nodes(c, 1, 0);
+        write_until_the_end(c);
+        sim_faults_take_away(c, h.nodes, false);
+        use_keys(c, map, &h);
+    }
+    if (sim_below(&c->world, 3) == 0) return false;
+    write_until_the_end(c);
+    c->counts->further++;
+    sim_faults_take_away(c, draw_nodes(c, 1, h.nodes), true);
+    if (sim_below(&c->world, 2) == 0) sim_faults_bring_back(c, c->away & ~h.nodes);
+    sim_run_for(c, sim_below(&c->world, CALL_US));
+    return true;
+}
+
+static void expect_same_holders(struct sim_cluster *c, const struct sherd_map *before)
+{
+    for (uint16_t i = 0; i < c->partitions; i++) {
+        const struct sherd_partition *p = &c->keeper.file->map->partitions[i];
+
+        if (memcmp(p->incarnation, before->partitions[i].incarnation, sizeof(p->incarnation)) != 0)
+            sim_fail(&c->world, "restarts have moved the data of partition %u", i);
+    }
+}
+
 void sim_host_lose(struct sim_cluster *c)
 {
     const struct sherd_map *map = c->keeper.file->map;
@@ -184,17 +234,21 @@ void sim_host_lose(struct sim_cluster *c)
         use_keys_without_daemons(c, map, &h);
     else
         use_keys(c, map, &h);
-    if (h.fate != FATE_LOSES_DISKS && sim_below(&c->world, 2) == 0) {
+
+    bool has_stand_ins = uses_stand_ins(map) && h.fate != FATE_LOSES_DISKS;
+    bool only_restarted = has_stand_ins && !restart_in_turn(c, map, h);
+
+    if (!has_stand_ins && h.fate != FATE_LOSES_DISKS && sim_below(&c->world, 2) == 0) {
         sim_run_for(c, sim_below(&c->world, GOES_ON_US));
         if (!is_any_absent_awaited(c, &h)) {
             c->counts->further += further_losses(c, &h) != 0;
             sim_faults_take_away(c, draw_nodes(c, further_losses(c, &h), h.nodes), true);
         }
     }
-    memset(c->network.cut_until_us, 0, sizeof(c->network.cut_until_us));
-    sim_faults_return(c);
+    bring_back(c);
     sim_run_for(c, UINT64_C(10) * SIM_MS); /* what dead clients have sent may still be on its way */
     sim_settle(c);
     c->accepts_no_loss = false;
+    if (only_restarted) expect_same_holders(c, map);
     if (c->lossy) sim_fail(&c->world, "the loss of a host was taken for more than the code bears");
 }

@@ -52,7 +52,7 @@ static void check_quorum(uint8_t n, uint8_t k, uint8_t m)
     assert_true(2 * x.lenient - n >= k);
     assert_true(x.f == n || x.f + x.q - n > m); /* writes still meet after m losses */
     for (uint8_t members = x.q; members <= n; members++) {
-        uint8_t shards = sherd_quorum_k_for(members, m);
+        uint8_t shards = sherd_quorum_k_for(members, k, m);
 
         assert_in_range(shards, 1, k);
         assert_true(members - m >= shards || (members == n && shards == 1));
