@@ -732,7 +732,8 @@ const struct sherd_namespace *sherd_engine_namespace(const struct sherd_engine *
     return e->current.ns;
 }
 
-struct sherd_ecc *sherd_engine_code(const struct sherd_engine *e, const struct sherd_partition *p, uint8_t k)
+struct sherd_ecc *sherd_engine_code(const struct sherd_engine *e, const struct sherd_partition *p,
+                                    uint8_t k)
 {
     return sherd_codes_of(&e->current.codes, p, k);
 }

@@ -111,7 +111,8 @@ static inline int sherd_engine_poll_until(struct sherd_engine *e, const bool *is
 const struct sherd_namespace *sherd_engine_namespace(const struct sherd_engine *e);
 
 /* The erasure code of a partition of the engine's map. */
-struct sherd_ecc *sherd_engine_code(const struct sherd_engine *e, const struct sherd_partition *p, uint8_t k);
+struct sherd_ecc *sherd_engine_code(const struct sherd_engine *e, const struct sherd_partition *p,
+                                    uint8_t k);
 
 /* Whether it is not in the map, but may have been made a moment ago: a newer one is on its way. */
 bool sherd_engine_is_looking(const struct sherd_engine *e);

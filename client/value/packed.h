@@ -12,7 +12,8 @@
 int sherd_pack(struct sherd_bytes value, uint8_t **out, size_t *size);
 
 /* Makes the value of `meta` out of what was cut; more bytes may follow it, and are taken off
- * *size. `value` has room for sherd_meta_coded_size() bytes. 0, or -EBADMSG: that is not what it is. */
+ * *size. `value` has room for sherd_meta_coded_size() bytes. 0, or -EBADMSG: that is not what it
+ * is. */
 int sherd_unpack(const void *packed, size_t *size, const struct sherd_meta *meta, void *value);
 
 #endif

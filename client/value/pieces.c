@@ -43,7 +43,8 @@ bool sherd_piece_is_intact(const struct sherd_entry *entry, unsigned k)
            sherd_crc32c(entry->shard.data, entry->shard.size) == entry->crc;
 }
 
-static const struct sherd_piece *find(const struct sherd_pieces *p, uint8_t slot, const struct sherd_entry *entry)
+static const struct sherd_piece *find(const struct sherd_pieces *p, uint8_t slot,
+                                      const struct sherd_entry *entry)
 {
     for (size_t i = 0; i < p->count; i++)
         if (p->list[i].slot == slot && sherd_piece_is_of(&p->list[i], entry->version, &entry->meta))
@@ -126,7 +127,7 @@ static const void *bytes_of(const struct sherd_pieces *p, struct sherd_piece *pi
 
 /* Those of this version and size, by slot. */
 static void gather(struct sherd_pieces *p, const struct sherd_ecc *ecc, struct sherd_ballot version,
-const struct sherd_meta *meta, size_t size, const void *shards[SHERD_SLOTS_MAX])
+                   const struct sherd_meta *meta, size_t size, const void *shards[SHERD_SLOTS_MAX])
 {
     unsigned n = sherd_ecc_k(ecc) + sherd_ecc_m(ecc);
 
@@ -183,7 +184,8 @@ static int join_without_one(struct sherd_ecc *ecc, const void *shards[], size_t 
 }
 
 /* Of the first piece of this version that has not the size `other`; 0: there is none. */
-static size_t size_at_hand(const struct sherd_pieces *p, struct sherd_ballot version, const struct sherd_meta *meta, size_t other)
+static size_t size_at_hand(const struct sherd_pieces *p, struct sherd_ballot version,
+                           const struct sherd_meta *meta, size_t other)
 {
     for (size_t i = 0; i < p->count; i++)
         if (sherd_piece_is_of(&p->list[i], version, meta) && p->list[i].size != other)

@@ -1,9 +1,9 @@
 /* pieces.h - the bytes of one operation: shards that came in, shards that go out, values between.
  * The client's bridge to ecc/.
  *
- * struct sherd_pieces keeps received shards by slot, version and code: small ones are copied, of others
- * the frame that they came in. struct sherd_shards is one value cut into shards.
- * Both keep small buffers from one operation to the next. */
+ * struct sherd_pieces keeps received shards by slot, version and code: small ones are copied, of
+ * others the frame that they came in. struct sherd_shards is one value cut into shards. Both keep
+ * small buffers from one operation to the next. */
 #ifndef SHERD_CLIENT_VALUE_PIECES_H
 #define SHERD_CLIENT_VALUE_PIECES_H
 
@@ -36,7 +36,8 @@ void sherd_pieces_fini(struct sherd_pieces *p);
 /* Whether shards of this size can be those of a value, in a partition whose code has `k`. */
 static inline bool sherd_shard_fits(const struct sherd_meta *meta, unsigned k, size_t size)
 {
-    size_t whole = sherd_ecc_shard_size(sherd_meta_k(meta, (uint8_t)k), sherd_meta_coded_size(meta));
+    size_t whole =
+        sherd_ecc_shard_size(sherd_meta_k(meta, (uint8_t)k), sherd_meta_coded_size(meta));
 
     return (meta->flags & SHERD_META_PACKED) ? size > 0 && size <= whole : size == whole;
 }
@@ -45,8 +46,8 @@ static inline bool sherd_shard_fits(const struct sherd_meta *meta, unsigned k, s
 bool sherd_piece_is_intact(const struct sherd_entry *entry, unsigned k);
 
 /* Keeps the entry's shard; moves from *frame, which has it, when that is not NULL. A piece of the
- * same slot, version and code stays as it is. 0, or -ENOMEM: also when there are more than honest nodes
- * send. */
+ * same slot, version and code stays as it is. 0, or -ENOMEM: also when there are more than honest
+ * nodes send. */
 int sherd_pieces_add(struct sherd_pieces *p, uint8_t slot, const struct sherd_entry *entry,
                      zmq_msg_t *frame);
 

@@ -46,7 +46,8 @@ enum {
     SHERD_SWEEP_PER_SLOT_MS = 200,  /* ... plus this for each slot */
     SHERD_SWEEP_TIMEOUT_MS = 10000, /* of one sweep: each round may wait for a slow disk */
     /* A node that has not heard half of the cluster for so long answers no reads that the keeper
-     * could not stop otherwise (PROTOCOL 7.3). The keeper waits longer, since clocks run unevenly. */
+     * could not stop otherwise (PROTOCOL 7.3). The keeper waits longer, since clocks run unevenly.
+     */
     SHERD_READ_LEASE_MS = 2000,
     SHERD_READ_LEASE_WAIT_MS = 2500,
     SHERD_FINISH_PATIENCE_US = 500000, /* for a round of a Finish: a message may be lost */

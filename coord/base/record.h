@@ -12,8 +12,8 @@
 enum sherd_meta_flags {
     SHERD_META_TOMBSTONE = 1,   /* the key has no value: no shards, one copy is enough */
     SHERD_META_CONDITIONAL = 2, /* PREPAREd with `expect`: no promises came before it */
-    SHERD_META_LOST = 4, /* a value stood here and cannot be rebuilt: no shards, as a tombstone.
- `checksum` is that value's, if it is known which one is lost */
+    SHERD_META_LOST = 4,  /* a value stood here and cannot be rebuilt: no shards, as a tombstone.
+  `checksum` is that value's, if it is known which one is lost */
     SHERD_META_WHOLE = 8, /* a proposal whose every shard is the whole value. It stands for the
                              undecided entries below it, which its holder has dropped (choose.h) */
     SHERD_META_PACKED =
@@ -24,7 +24,7 @@ enum sherd_meta_flags {
     SHERD_META_PROVISIONAL = 64, /* written by a transaction: before its COMMIT it counts for
                                     nothing but that transaction's decision (PROTOCOL 6) */
     SHERD_META_EVICTED = 128,    /* of a tombstone: a cache made room; for who watches */
-    SHERD_META_LENIENT = 256, /* complete without all of its members (quorum.h) */
+    SHERD_META_LENIENT = 256,    /* complete without all of its members (quorum.h) */
 };
 
 /* What is known of a value beside its bytes; the same on every holder. */
@@ -49,7 +49,8 @@ static inline uint8_t sherd_meta_k(const struct sherd_meta *m, uint8_t k)
 /* Takes off what belongs to one attempt to write the value, and not to the value. */
 static inline void sherd_meta_strip_attempt(struct sherd_meta *m)
 {
-    m->flags &= (uint16_t)~(SHERD_META_CONDITIONAL | SHERD_META_WHOLE | SHERD_META_PROVISIONAL | SHERD_META_LENIENT);
+    m->flags &= (uint16_t)~(SHERD_META_CONDITIONAL | SHERD_META_WHOLE | SHERD_META_PROVISIONAL |
+                            SHERD_META_LENIENT);
     m->left_out = m->k = 0;
 }
 
@@ -126,7 +127,8 @@ static inline bool sherd_meta_is_bare(const struct sherd_meta *m)
 
 /* Whether `m` is of the value whose loss `marker` records. What is left of its shards stays below
  * the marker, in case the rest comes back (PROTOCOL 7.8). */
-static inline bool sherd_meta_is_remnant(const struct sherd_meta *m, const struct sherd_meta *marker)
+static inline bool sherd_meta_is_remnant(const struct sherd_meta *m,
+                                         const struct sherd_meta *marker)
 {
     return (marker->flags & SHERD_META_LOST) && marker->checksum != 0 &&
            m->checksum == marker->checksum && !sherd_meta_is_bare(m);

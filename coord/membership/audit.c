@@ -14,7 +14,8 @@ static bool lacks_shards(const struct sherd_partition *p, const struct sherd_ans
                          const struct sherd_seen *seen, uint64_t wall_ms)
 {
     return seen && !sherd_meta_is_empty(&seen->meta, wall_ms) &&
-           sherd_slots_count(sherd_answers_supply(a, seen).shards) < sherd_meta_k(&seen->meta, p->k);
+           sherd_slots_count(sherd_answers_supply(a, seen).shards) <
+               sherd_meta_k(&seen->meta, p->k);
 }
 
 static bool may_be_aborted(const struct sherd_seen *seen, uint64_t wall_ms)

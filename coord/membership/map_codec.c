@@ -733,7 +733,8 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
         (uint8_t)((r->refuses ? REPORT_REFUSES : 0) | (r->is_full ? REPORT_FULL : 0) |
                   (r->is_store_lost ? REPORT_STORE_LOST : 0) |
                   (r->is_sealing ? REPORT_SEALING : 0) | (r->is_in_memory ? REPORT_IN_MEMORY : 0) |
-                  (r->is_serving ? REPORT_SERVING : 0) | (r->is_unconfirmed ? REPORT_UNCONFIRMED : 0));
+                  (r->is_serving ? REPORT_SERVING : 0) |
+                  (r->is_unconfirmed ? REPORT_UNCONFIRMED : 0));
     at = sherd_bytes_put_u8(at, r->pressed_tiers);
     at = sherd_bytes_put_u8(at, r->strain.busy_percent);
     at = sherd_bytes_put_u8(at, r->strain.full_percent);

@@ -39,8 +39,8 @@ uint64_t sherd_map_peek_version(struct sherd_bytes in);
  *   SHERD_SLOTS_MAX; their partitions are all there are, in this order. Those of a namespace that
  *   was dropped are as sherd_partition_clear() leaves them;
  * - a node's id is its index; endpoint and zone are zero-terminated, without control characters;
- * - voters and learners are disjoint and below k + m, each held by a node, no node twice; a vacant
- *   slot names a node or SHERD_NO_NODE;
+ * - voters and learners are disjoint and below sherd_code_width(), each held by a node, no node
+ *   twice; a vacant slot names a node or SHERD_NO_NODE;
  * - every open epoch has k voters or more, each a node; epochs ascend, none is above the version;
  * - epoch and voters of the partition are those of its last open epoch. */
 int sherd_map_decode(struct sherd_bytes in, struct sherd_map *out);

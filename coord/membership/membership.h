@@ -35,9 +35,9 @@ enum {
     SHERD_BATCH_MS = 5000, /* what is done in part, of learners and scans, shares a map this often:
                               each new epoch stops its partitions for some ms */
     SHERD_NEEDED_AFTER_MS = 2000, /* the product's needed_after_ms */
-    SHERD_URGENT_MS = 500, /* ... or this often, where nobody can write without it */
-    SHERD_SEAL_MS = 5000,  /* ... but not before, while the last map is not live: maps that follow
-                              one another faster than nodes can seal them would never be */
+    SHERD_URGENT_MS = 500,        /* ... or this often, where nobody can write without it */
+    SHERD_SEAL_MS = 5000, /* ... but not before, while the last map is not live: maps that follow
+                             one another faster than nodes can seal them would never be */
 };
 
 /* What a node says of itself in a HEARTBEAT. Bit sets over partitions. */
@@ -163,8 +163,8 @@ struct sherd_namespace_change {
 struct sherd_membership_config {
     uint32_t vacate_after_ms; /* 30000: PROTOCOL 7.7, and member.silent_ms */
     uint32_t move_after_ms;   /* a node with a disk keeps its slots so long, if writes can go on */
-    uint32_t needed_after_ms;  /* a partition that suffers from a node's absence waits only so long;
-                                 more than SHERD_ALIVE_MS. 0: it waits for vacate_after_ms */
+    uint32_t needed_after_ms; /* a partition that suffers from a node's absence waits only so long;
+                                more than SHERD_ALIVE_MS. 0: it waits for vacate_after_ms */
     bool init;                /* no map yet, and told to make the first one */
     bool provisional;         /* the file is lost: the map, if any, is a node's (takeover.h) */
     bool republish;           /* the owner changed nodes[] of the map it gave (more nodes, other

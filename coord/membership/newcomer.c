@@ -2,11 +2,11 @@
 
 #include <string.h>
 
+#include "coord/map/stand_in.h"
 #include "coord/membership/map_codec.h"
 #include "coord/membership/seal.h"
 #include "coord/membership/succession.h"
 #include "coord/membership/takeover.h"
-#include "coord/map/stand_in.h"
 
 enum { CONNECT_MS = 2000 }; /* nodes try a keeper that is away about twice a second */
 
@@ -81,7 +81,8 @@ uint32_t sherd_newcomer_replaced_in(const struct sherd_membership *m, const stru
 
 /* A store that is given up counts as sealed (seal.c), but answers in its old epoch if it is back.
  * As few as r voters may go on, and write with q of those: the rest must not be a read quorum. */
-static bool could_answer_in(const struct sherd_partition *p, const struct sherd_epoch *x, uint16_t node)
+static bool could_answer_in(const struct sherd_partition *p, const struct sherd_epoch *x,
+                            uint16_t node)
 {
     struct sherd_quorum old = sherd_epoch_quorum(p, x);
 

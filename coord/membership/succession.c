@@ -5,9 +5,9 @@
 #include "coord/balance/policy.h"
 #include "coord/base/assert.h"
 #include "coord/map/retained.h"
+#include "coord/map/stand_in.h"
 #include "coord/map/survivors.h"
 #include "coord/membership/seal.h"
-#include "coord/map/stand_in.h"
 
 enum { DRAINING_SILENCE_MS = 3000 }; /* a node that is leaving anyway is not waited for longer */
 
@@ -203,12 +203,14 @@ static bool can_be_retired(const struct sherd_succession_env *env, const struct 
             if (sherd_seal_can_answer(env->m, index, x, slot, after)) silent++;
         }
         if (silent >= quorum.q) return false;
-        if (silent >= quorum.r && !(env->has_majority && sherd_seal_has_lease(env->m, quorum))) return false;
+        if (silent >= quorum.r && !(env->has_majority && sherd_seal_has_lease(env->m, quorum)))
+            return false;
     }
     return true;
 }
 
-static uint8_t count_alive(const struct sherd_succession_env *env, const uint16_t *nodes, uint32_t slots)
+static uint8_t count_alive(const struct sherd_succession_env *env, const uint16_t *nodes,
+                           uint32_t slots)
 {
     uint8_t alive = 0;
 
@@ -218,8 +220,9 @@ static uint8_t count_alive(const struct sherd_succession_env *env, const uint16_
 }
 
 /* Whether what is heard now suffices to make an epoch live in which these `nodes` vote. */
-static bool can_be_live_with(const struct sherd_succession_env *env, const struct sherd_partition *p,
-                        const uint16_t *nodes, uint32_t voters)
+static bool can_be_live_with(const struct sherd_succession_env *env,
+                             const struct sherd_partition *p, const uint16_t *nodes,
+                             uint32_t voters)
 {
     struct sherd_quorum next = sherd_quorum_of(sherd_slots_count(voters), p->k, p->m);
 
@@ -349,7 +352,8 @@ static uint32_t excused_slots(const struct sherd_succession_env *env, uint16_t i
 
 static bool retains(const struct sherd_membership *m, uint16_t node, uint16_t index, uint8_t slot)
 {
-    return (m->members[node].retained[index] & ~SHERD_RETAINED_OFFERED) == sherd_retained_of(slot, true);
+    return (m->members[node].retained[index] & ~SHERD_RETAINED_OFFERED) ==
+           sherd_retained_of(slot, true);
 }
 
 bool sherd_succession_can_salvage(const struct sherd_membership *m, uint16_t index, uint32_t voters,
@@ -358,8 +362,7 @@ bool sherd_succession_can_salvage(const struct sherd_membership *m, uint16_t ind
     const struct sherd_partition *p = &m->map->partitions[index];
     uint32_t slots = voters;
 
-    for (uint32_t rest = sherd_partition_code_slots(p) & ~p->voters; rest != 0;
-         rest &= rest - 1)
+    for (uint32_t rest = sherd_partition_code_slots(p) & ~p->voters; rest != 0; rest &= rest - 1)
         for (uint16_t node = 0; node < m->map->node_count; node++)
             if (nodes[node] && retains(m, node, index, sherd_slots_first(rest)))
                 slots |= sherd_slot(sherd_slots_first(rest));
@@ -401,20 +404,22 @@ static void return_slots(const struct sherd_succession_env *env, uint16_t index,
 
 /* A node drops what it has retained when it gets another slot. So it must have offered that first,
  * unless writes wait for it and there is no other. */
-static uint16_t find_spare(const struct sherd_succession_env *env, uint16_t index,
-                           const bool *able, const struct sherd_succession *plan)
+static uint16_t find_spare(const struct sherd_succession_env *env, uint16_t index, const bool *able,
+                           const struct sherd_succession *plan)
 {
     const struct sherd_membership *m = env->m;
     const struct sherd_namespace *ns = namespace_of(m, index);
     uint32_t holders = plan->voters | plan->learners;
     uint16_t taken[SHERD_SLOTS_MAX];
-    bool usable[SHERD_NODES_MAX], is_urgent = count_alive(env, plan->node, holders) < sherd_namespace_min_shards(ns);
+    bool usable[SHERD_NODES_MAX],
+        is_urgent = count_alive(env, plan->node, holders) < sherd_namespace_min_shards(ns);
     struct sherd_candidates from = {m->map, ns, usable, env->strains};
 
     for (uint8_t slot = 0; slot < SHERD_SLOTS_MAX; slot++)
         taken[slot] = sherd_slots_has(holders, slot) ? plan->node[slot] : SHERD_NO_NODE;
     for (uint16_t node = 0; node < m->map->node_count; node++)
-        usable[node] = able[node] && !is_holder(plan, node) && !sherd_retained_awaits_offer(m->members[node].retained[index]);
+        usable[node] = able[node] && !is_holder(plan, node) &&
+                       !sherd_retained_awaits_offer(m->members[node].retained[index]);
 
     uint16_t spare = sherd_policy_choose(&from, index, taken);
 
@@ -425,11 +430,13 @@ static uint16_t find_spare(const struct sherd_succession_env *env, uint16_t inde
 }
 
 /* A learner without room would never be done. It keeps its slot only while no spare has any. */
-static void replace_full(const struct sherd_succession_env *env, uint16_t index, struct sherd_succession *out)
+static void replace_full(const struct sherd_succession_env *env, uint16_t index,
+                         struct sherd_succession *out)
 {
     const struct sherd_map *map = env->m->map;
     const struct sherd_partition *p = &map->partitions[index];
-    uint32_t full = slots_where(p, sherd_partition_rebuilders(p) & out->learners & ~out->fresh, env->full);
+    uint32_t full =
+        slots_where(p, sherd_partition_rebuilders(p) & out->learners & ~out->fresh, env->full);
 
     for (uint32_t rest = full; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
@@ -447,7 +454,8 @@ static bool is_expected_back(const struct sherd_succession_env *env, uint16_t in
     uint16_t node = env->m->map->partitions[index].node[slot];
 
     return excused_slots(env, index, sherd_slot(slot)) ||
-           (node != SHERD_NO_NODE && env->missed[node] && !env->out[node] && !env->refuses[node] && !is_cache(env->m, index));
+           (node != SHERD_NO_NODE && env->missed[node] && !env->out[node] && !env->refuses[node] &&
+            !is_cache(env->m, index));
 }
 
 static void fill(const struct sherd_succession_env *env, uint16_t index,
@@ -483,7 +491,8 @@ static void fill(const struct sherd_succession_env *env, uint16_t index,
 
 static bool has_new_holders(const struct sherd_partition *p, const struct sherd_succession *s)
 {
-    return s->voters != p->voters || s->learners != p->learners || (s->fresh & sherd_partition_survivors(p)) != 0 ||
+    return s->voters != p->voters || s->learners != p->learners ||
+           (s->fresh & sherd_partition_survivors(p)) != 0 ||
            memcmp(s->node, p->node, sizeof(s->node)) != 0;
 }
 
@@ -581,7 +590,9 @@ static uint32_t absent_voters(const struct sherd_succession_env *env, uint16_t i
         return overdue;
     filled.voters &= ~absent;
     fill(env, index, &filled);
-    return count_alive(env, filled.node, filled.voters | filled.learners) >= min_shards ? absent | overdue : overdue;
+    return count_alive(env, filled.node, filled.voters | filled.learners) >= min_shards
+               ? absent | overdue
+               : overdue;
 }
 
 /* A voter whose store takes no changes still answers reads: it leaves only when the voters change
@@ -603,7 +614,8 @@ static void vacate(const struct sherd_succession_env *env, uint16_t index,
                    struct sherd_succession *out)
 {
     const struct sherd_partition *p = &env->m->map->partitions[index];
-    uint32_t leaving = overdue_slots(env, index, out->learners) | slots_where(p, out->learners, env->refuses);
+    uint32_t leaving =
+        overdue_slots(env, index, out->learners) | slots_where(p, out->learners, env->refuses);
     uint32_t parked = parked_in(p, out), voters = 0;
 
     if (!is_traceable(env->m, p, (out->voters | parked) & ~leaving)) leaving &= ~parked;
@@ -614,7 +626,8 @@ static void vacate(const struct sherd_succession_env *env, uint16_t index,
 }
 
 /* Parked holders vote again when they are back. The stand-in's slot is never rebuilt. */
-static void recall(const struct sherd_succession_env *env, uint16_t index, struct sherd_succession *out)
+static void recall(const struct sherd_succession_env *env, uint16_t index,
+                   struct sherd_succession *out)
 {
     const struct sherd_partition *p = &env->m->map->partitions[index];
     uint32_t parked = parked_in(p, out);
@@ -627,14 +640,17 @@ static void recall(const struct sherd_succession_env *env, uint16_t index, struc
     out->learners &= ~back;
 }
 
-/* Gives the extra slot to a spare, if that is all which `min_shards` lacks beside parked holders. */
-static bool recruit(const struct sherd_succession_env *env, uint16_t index, struct sherd_succession *out)
+/* Gives the extra slot to a spare, if that is all which `min_shards` lacks beside parked holders.
+ */
+static bool recruit(const struct sherd_succession_env *env, uint16_t index,
+                    struct sherd_succession *out)
 {
     const struct sherd_partition *p = &env->m->map->partitions[index];
     uint32_t extra = sherd_partition_extra_slot(p);
     uint8_t min_shards = sherd_namespace_min_shards(namespace_of(env->m, index));
 
-    if (out->learners == 0 || out->learners != parked_in(p, out) || ((out->voters | out->learners) & extra) != 0 ||
+    if (out->learners == 0 || out->learners != parked_in(p, out) ||
+        ((out->voters | out->learners) & extra) != 0 ||
         sherd_slots_count(out->voters) + 1 != min_shards)
         return false;
 
@@ -650,7 +666,8 @@ static bool recruit(const struct sherd_succession_env *env, uint16_t index, stru
 
 /* Lets writes go on with a stand-in, while voters that may be restarting keep their memory. Returns
  * whether it has changed `out`. */
-static bool park(const struct sherd_succession_env *env, uint16_t index, struct sherd_succession *out)
+static bool park(const struct sherd_succession_env *env, uint16_t index,
+                 struct sherd_succession *out)
 {
     const struct sherd_partition *p = &env->m->map->partitions[index];
 
@@ -673,7 +690,8 @@ static bool park(const struct sherd_succession_env *env, uint16_t index, struct 
 }
 
 /* The stand-in votes while a slot of the code does not, or no answers can be fresh without it. */
-static void relieve(const struct sherd_membership *m, const struct sherd_partition *p, struct sherd_succession *out)
+static void relieve(const struct sherd_membership *m, const struct sherd_partition *p,
+                    struct sherd_succession *out)
 {
     uint32_t code = sherd_partition_code_slots(p);
 
@@ -708,7 +726,8 @@ static void fit(const struct sherd_succession_env *env, const struct sherd_parti
         relieve(env->m, p, out);
     }
     if (live_epochs(p, map->live) == SHERD_OPEN_EPOCHS_MAX ||
-        (p->epoch <= map->live && (is_held(env, p) || !can_be_live_with(env, p, out->node, out->voters))))
+        (p->epoch <= map->live &&
+         (is_held(env, p) || !can_be_live_with(env, p, out->node, out->voters))))
         stay(env->m, p, out);
 }
 
@@ -742,7 +761,8 @@ static bool begin_anew(const struct sherd_succession_env *env, uint16_t index,
 
     /* An epoch in which somebody could still answer would be forgotten unsealed. */
     if (!is_accepted(m, index) || !sherd_seal_is_shut(m, p)) return false;
-    out->voters = slots_where(p, sherd_partition_holders(p) & sherd_partition_code_slots(p), env->alive);
+    out->voters =
+        slots_where(p, sherd_partition_holders(p) & sherd_partition_code_slots(p), env->alive);
     out->learners = 0;
     relieve(env->m, p, out);
     if (sherd_slots_count(out->voters) < p->k) return false;
@@ -781,8 +801,8 @@ static uint32_t ready_learners(const struct sherd_succession_env *env, uint16_t 
 static bool could_follow(const struct sherd_succession_env *env, const struct sherd_partition *p,
                          const struct sherd_succession *plan, uint32_t voters)
 {
-    return count_alive(env, plan->node, voters) >= p->k && is_traceable(env->m, p, voters) && can_be_retired(env, p) &&
-           live_epochs(p, env->m->map->live) < SHERD_OPEN_EPOCHS_MAX;
+    return count_alive(env, plan->node, voters) >= p->k && is_traceable(env->m, p, voters) &&
+           can_be_retired(env, p) && live_epochs(p, env->m->map->live) < SHERD_OPEN_EPOCHS_MAX;
 }
 
 /* Ends a salvage: the learners that are ready become voters. The scan then marks as lost what has
@@ -862,7 +882,8 @@ static bool must_thaw(const struct sherd_succession_env *env, uint16_t index)
     return false;
 }
 
-static void fill_if_room(const struct sherd_succession_env *env, uint16_t index, struct sherd_succession *out)
+static void fill_if_room(const struct sherd_succession_env *env, uint16_t index,
+                         struct sherd_succession *out)
 {
     const struct sherd_map *map = env->m->map;
     struct sherd_succession filled = *out;
@@ -872,7 +893,8 @@ static void fill_if_room(const struct sherd_succession_env *env, uint16_t index,
 }
 
 /* The stand-in lacks values, and must leave in the map that closes the older epochs. */
-static void dismiss(const struct sherd_succession_env *env, uint16_t index, struct sherd_succession *out)
+static void dismiss(const struct sherd_succession_env *env, uint16_t index,
+                    struct sherd_succession *out)
 {
     const struct sherd_partition *p = &env->m->map->partitions[index];
     uint32_t voters = out->voters & sherd_partition_code_slots(p);

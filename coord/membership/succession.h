@@ -42,7 +42,7 @@ struct sherd_succession_env {
     bool refuses[SHERD_NODES_MAX]; /* its store took no changes for vacate_after_ms */
     bool out[SHERD_NODES_MAX];     /* silent, or behind, for vacate_after_ms; less if it drains */
     bool unconfirmed[SHERD_NODES_MAX]; /* `alive`, with a store that may be an old copy */
-    bool missed[SHERD_NODES_MAX];  /* `out`, or down or refusing for needed_after_ms */
+    bool missed[SHERD_NODES_MAX];      /* `out`, or down or refusing for needed_after_ms */
     bool excused[SHERD_NODES_MAX]; /* it has a disk, and is `missed`, but not yet for move_after_ms
                                     */
     bool awaited[SHERD_NODES_MAX]; /* not `alive`, and not yet `out` or `refuses` */

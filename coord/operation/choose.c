@@ -104,7 +104,8 @@ static enum standing standing_of(const struct sherd_partition *p, const struct s
     const struct sherd_epoch *x = epoch_of(p, seen->ballot.epoch);
 
     /* It may be one that a learner has retained (retained.h). */
-    if (seen->ballot.epoch < p->epoch && (seen->holds & sherd_partition_survivors(p)) == 0) return SKIP;
+    if (seen->ballot.epoch < p->epoch && (seen->holds & sherd_partition_survivors(p)) == 0)
+        return SKIP;
     if (seen->committed != 0) return is_fresh(p, a, seen->ballot.epoch) ? COMPLETE : UNCLEAR;
     /* From before the last clean epoch: the scan left nothing possible behind. */
     if (!x) return seen->ballot.epoch > p->epoch ? UNCLEAR : SKIP;
@@ -200,7 +201,8 @@ bool sherd_choose_leaves_lock(const struct sherd_answers *a, const struct sherd_
 {
     if (!complete) return false;
     for (const struct sherd_seen *seen = complete + 1; seen < a->seen + a->count; seen++)
-        if ((seen->meta.flags & SHERD_META_PROVISIONAL) && (seen->holds & ~seen->committed & ~complete->holds) != 0)
+        if ((seen->meta.flags & SHERD_META_PROVISIONAL) &&
+            (seen->holds & ~seen->committed & ~complete->holds) != 0)
             return true;
     return false;
 }
@@ -211,7 +213,8 @@ const struct sherd_seen *sherd_choose_recovered(const struct sherd_partition *p,
 {
     for (const struct sherd_seen *seen = marker + 1; seen < a->seen + a->count; seen++)
         if (sherd_meta_is_remnant(&seen->meta, &marker->meta) &&
-            sherd_slots_count(sherd_answers_supply(a, seen).shards) >= sherd_meta_k(&seen->meta, p->k))
+            sherd_slots_count(sherd_answers_supply(a, seen).shards) >=
+                sherd_meta_k(&seen->meta, p->k))
             return seen;
     return NULL;
 }

@@ -6,8 +6,9 @@
  * learner's incarnation is listed for none.
  *
  * Where many attempts have failed, a node has no place for the entries of further ones. A proposal
- * marked SHERD_META_WHOLE then takes the place of all undecided entries below it, as in plain Paxos.
- * One copy of it can be decoded, and it is never passed over, so nobody misses what it replaced. */
+ * marked SHERD_META_WHOLE then takes the place of all undecided entries below it, as in plain
+ * Paxos. One copy of it can be decoded, and it is never passed over, so nobody misses what it
+ * replaced. */
 #ifndef SHERD_COORD_OPERATION_CHOOSE_H
 #define SHERD_COORD_OPERATION_CHOOSE_H
 
@@ -75,7 +76,8 @@ struct sherd_supply {
     uint32_t pieces; /* ... whose bytes came with an answer */
 };
 
-struct sherd_supply sherd_answers_supply(const struct sherd_answers *a, const struct sherd_seen *of);
+struct sherd_supply sherd_answers_supply(const struct sherd_answers *a,
+                                         const struct sherd_seen *of);
 
 /* Whose copies of an entry count, and how many of them complete it. */
 struct sherd_write_set {
@@ -84,13 +86,14 @@ struct sherd_write_set {
 };
 
 static inline struct sherd_write_set sherd_write_set_of(const struct sherd_meta *meta,
-                                                          uint32_t voters, struct sherd_quorum quorum)
+                                                        uint32_t voters, struct sherd_quorum quorum)
 {
     uint32_t members = voters & ~meta->left_out;
     int unpromised = 2 * (quorum.n - quorum.lenient) + 1;
 
     /* Only older stores have such entries, and their conditional writes needed so many. */
-    if (meta->flags & SHERD_META_CONDITIONAL && meta->flags & SHERD_META_LENIENT && unpromised > quorum.lenient)
+    if (meta->flags & SHERD_META_CONDITIONAL && meta->flags & SHERD_META_LENIENT &&
+        unpromised > quorum.lenient)
         return (struct sherd_write_set){members, (uint8_t)unpromised};
 
     uint8_t count = sherd_slots_count(members);
@@ -121,11 +124,12 @@ struct sherd_choice {
 void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a, uint64_t wall_ms,
                   struct sherd_choice *out);
 
-/* Whether a node that lacks the complete value still holds a transaction's write below it. No COMMIT
- * takes that away, and the node refuses other writes until it gets a proposal. */
+/* Whether a node that lacks the complete value still holds a transaction's write below it. No
+ * COMMIT takes that away, and the node refuses other writes until it gets a proposal. */
 bool sherd_choose_leaves_lock(const struct sherd_answers *a, const struct sherd_seen *complete);
 
-/* The value whose loss `marker` records, if the answers have enough of its shards again; or NULL. */
+/* The value whose loss `marker` records, if the answers have enough of its shards again; or NULL.
+ */
 const struct sherd_seen *sherd_choose_recovered(const struct sherd_partition *p,
                                                 const struct sherd_answers *a,
                                                 const struct sherd_seen *marker);

@@ -9,7 +9,8 @@
 
 enum sherd_effect_kind {
     SHERD_EFFECT_SEND,       /* `message` to every slot of `slots` */
-    SHERD_EFFECT_ENCODE_NEW, /* cut the new value (operation.meta) into shards, of which operation.cut_k have data */
+    SHERD_EFFECT_ENCODE_NEW, /* cut the new value (operation.meta) into shards, of which
+                                operation.cut_k have data */
     SHERD_EFFECT_ENCODE_OLD, /* likewise `version`, from the pieces received;
                                 event ENCODED or CORRUPT */
     SHERD_EFFECT_DECODE,     /* the value of `version` from the pieces; event DECODED or CORRUPT */
@@ -73,7 +74,7 @@ struct sherd_env {
     uint32_t reachable; /* slots of the key's partition, in `map`, whose node is connected and was
                            not late lately */
     uint32_t straggling; /* slots whose node is connected, and has kept a write waiting lately */
-    uint32_t slow;      /* reachable slots that take much longer than most: they are read last */
+    uint32_t slow;       /* reachable slots that take much longer than most: they are read last */
     uint32_t behind;    /* with a timer: ... that have not answered anything that was asked later */
     uint32_t queued;    /* with a timer: ... of those, whose earlier answers are coming over a full
                            link */

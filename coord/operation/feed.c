@@ -74,7 +74,8 @@ static uint32_t passed(const struct sherd_feed *f)
 static bool has_whole(const struct sherd_feed *f, const struct sherd_feed_mark *after)
 {
     for (const struct sherd_feed_entry *e = f->list; e < f->list + f->count; e++)
-        if ((e->meta.flags & SHERD_META_WHOLE) && sherd_ballot_compare(e->ballot, after->ballot) > 0)
+        if ((e->meta.flags & SHERD_META_WHOLE) &&
+            sherd_ballot_compare(e->ballot, after->ballot) > 0)
             return true;
     return false;
 }

@@ -44,7 +44,8 @@ static bool ends_future_transaction(const struct sherd_turn *t)
     return sherd_decision_is_shut_in_future(t->op->key, t->op->shut_clock, t->env->wall_ms);
 }
 
-/* Nobody waits for it. Only all members can show that a write is complete, and needs no proposal. */
+/* Nobody waits for it. Only all members can show that a write is complete, and needs no proposal.
+ */
 static bool is_sweep(const struct sherd_operation *op)
 {
     return op->goal == SHERD_GOAL_FINISH && !op->is_asked && !op->gives_way;
@@ -223,7 +224,8 @@ static bool try_revival(struct sherd_turn *t, const struct sherd_seen *marker)
 {
     struct sherd_operation *op = t->op;
     const struct sherd_seen *value =
-        op->recodes && marker ? sherd_choose_recovered(op->partition, &op->finisher.answers, marker) : NULL;
+        op->recodes && marker ? sherd_choose_recovered(op->partition, &op->finisher.answers, marker)
+                              : NULL;
 
     if (!value) return false;
     op->revives = op->is_recoding = true;
@@ -239,7 +241,8 @@ static bool try_revival(struct sherd_turn *t, const struct sherd_seen *marker)
 /* Of a complete entry: also the members that have not answered. */
 static uint32_t holders_of(const struct sherd_partition *p, const struct sherd_seen *seen)
 {
-    if (seen->ballot.epoch != p->epoch || (seen->meta.flags & SHERD_META_LENIENT)) return seen->holds;
+    if (seen->ballot.epoch != p->epoch || (seen->meta.flags & SHERD_META_LENIENT))
+        return seen->holds;
     return seen->holds | (p->voters & ~seen->meta.left_out);
 }
 
@@ -272,7 +275,8 @@ static void on_promised(struct sherd_turn *t, bool clean)
         sherd_op_send_commit(t, settled->ballot, sherd_partition_holders(op->partition),
                              settled->holds);
 
-    bool is_decided = clean && !needs_burial(op) && !sherd_choose_leaves_lock(&op->finisher.answers, seen);
+    bool is_decided =
+        clean && !needs_burial(op) && !sherd_choose_leaves_lock(&op->finisher.answers, seen);
 
     if (is_decided && try_revival(t, seen)) return;
     op->is_recoding = is_decided && would_recode(t, seen);
@@ -297,7 +301,8 @@ static void lose(struct sherd_turn *t)
     if (op->exists)
         op->found.expires_ms =
             sherd_choose_lost_until_ms(op->partition, &op->finisher.answers, &op->finisher.choice);
-    if (op->exists && op->finisher.choice.lacks_shards && !sherd_decision_parse(op->key, &transaction))
+    if (op->exists && op->finisher.choice.lacks_shards &&
+        !sherd_decision_parse(op->key, &transaction))
         op->found.checksum = op->finisher.choice.seen->meta.checksum;
     op->is_recoding = false;
     propose_found(t);

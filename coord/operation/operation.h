@@ -25,12 +25,12 @@
  * A list of effects never has messages of two rounds that want answers: between two attempts the
  * operation waits (at least until the next timer).
  *
- * What a write may say: OK only when all members of an attempt accepted it; NO_QUORUM, FULL, CONFLICT
- * or DENIED only when every attempt is proved dead; else UNCERTAIN. After a Finish that chose a
- * ballot below the attempt's and buried it, the attempt is dead too: had anybody finished it
- * before, what was chosen would be higher; after the proposal is complete nobody can any more. The
- * same is proved when what stands is of an older version than the attempt, under a higher ballot:
- * then another Finish, above the attempt, has passed it over. */
+ * What a write may say: OK only when all members of an attempt accepted it; NO_QUORUM, FULL,
+ * CONFLICT or DENIED only when every attempt is proved dead; else UNCERTAIN. After a Finish that
+ * chose a ballot below the attempt's and buried it, the attempt is dead too: had anybody finished
+ * it before, what was chosen would be higher; after the proposal is complete nobody can any more.
+ * The same is proved when what stands is of an older version than the attempt, under a higher
+ * ballot: then another Finish, above the attempt, has passed it over. */
 #ifndef SHERD_COORD_OPERATION_OPERATION_H
 #define SHERD_COORD_OPERATION_OPERATION_H
 

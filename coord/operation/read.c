@@ -176,8 +176,9 @@ static void repair(struct sherd_turn *t)
 
     uint32_t heard = op->reader.answers.heard & meant;
 
-    if (!op->recodes && ((heard == meant &&
-        sherd_partition_can_recode(op->partition, &seen->meta, t->env->wall_ms)) || is_recovered(op))) {
+    if (!op->recodes && ((heard == meant && sherd_partition_can_recode(op->partition, &seen->meta,
+                                                                       t->env->wall_ms)) ||
+                         is_recovered(op))) {
         op->recodes = true;
         finish_what_is_shown(t);
         return;
@@ -242,7 +243,9 @@ static bool has_more_to_decide(const struct sherd_operation *op)
     if (op->gives_way && choice->seen) return false;
     /* A decision may be on its way, and no reader would bury it. */
     if (op->is_asked && sherd_decision_parse(op->key, &transaction)) return false;
-    if (op->goal == SHERD_GOAL_FINISH && sherd_choose_leaves_lock(&op->reader.answers, choice->seen)) return true;
+    if (op->goal == SHERD_GOAL_FINISH &&
+        sherd_choose_leaves_lock(&op->reader.answers, choice->seen))
+        return true;
     return choice->passed_over || op->shut_clock != 0;
 }
 
@@ -274,7 +277,8 @@ static void on_read_complete(struct sherd_turn *t)
             finish_what_is_shown(t);
             break;
         }
-        op->blank = op->must_finish && choice->seen ? op->reader.answers.heard & ~choice->seen->holds : 0;
+        op->blank =
+            op->must_finish && choice->seen ? op->reader.answers.heard & ~choice->seen->holds : 0;
         sherd_op_note_current(op, choice->seen, t->env->wall_ms);
         compute(t);
         break;

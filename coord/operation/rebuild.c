@@ -51,7 +51,8 @@ bool sherd_rebuild_is_stale(const struct sherd_partition *p, const struct sherd_
     if (!sherd_slots_has(seen->holds, slot) || seen->ballot.epoch >= p->epoch) return false;
     for (const struct sherd_seen *other = a->seen; other < a->seen + a->count; other++) {
         if ((other->holds & p->voters) == 0) continue;
-        if (sherd_ballot_equal(other->version, seen->version) && other->meta.checksum == seen->meta.checksum)
+        if (sherd_ballot_equal(other->version, seen->version) &&
+            other->meta.checksum == seen->meta.checksum)
             return false;
         if (other < seen && sherd_meta_is_remnant(&seen->meta, &other->meta)) return false;
     }

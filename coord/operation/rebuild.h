@@ -24,7 +24,7 @@ bool sherd_rebuild_is_stale(const struct sherd_partition *p, const struct sherd_
 
 /* The INSERT that offers a retained entry as a remnant, without its epoch and slot. */
 static inline struct sherd_request sherd_rebuild_offer_of(struct sherd_bytes key,
-                                                           const struct sherd_entry *e)
+                                                          const struct sherd_entry *e)
 {
     return (struct sherd_request){.kind = SHERD_INSERT,
                                   .flags = SHERD_FROM_RESERVE | SHERD_SALVAGING,

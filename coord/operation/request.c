@@ -22,10 +22,10 @@ static void fill_prepare(const struct sherd_operation *op, struct sherd_request 
     bool has_expect = w->conditional || w->finishes;
     out->flags =
         (uint16_t)((has_expect ? SHERD_WITH_EXPECT : 0) |
-                  (w->from_reserve ? SHERD_FROM_RESERVE : 0) | (w->finishes ? SHERD_ONE_SHOT : 0) |
-                  (w->conditional && op->unread ? SHERD_UNREAD : 0) |
-                  (w->conditional && !op->exists ? SHERD_READ_ABSENT : 0) |
-                  (op->is_unsized ? SHERD_UNSIZED : 0) | (op->is_recoding ? SHERD_RECODES : 0));
+                   (w->from_reserve ? SHERD_FROM_RESERVE : 0) | (w->finishes ? SHERD_ONE_SHOT : 0) |
+                   (w->conditional && op->unread ? SHERD_UNREAD : 0) |
+                   (w->conditional && !op->exists ? SHERD_READ_ABSENT : 0) |
+                   (op->is_unsized ? SHERD_UNSIZED : 0) | (op->is_recoding ? SHERD_RECODES : 0));
 }
 
 static void fill_insert(const struct sherd_operation *op, struct sherd_request *out)

@@ -58,7 +58,6 @@ static void fill_prepare(const struct sherd_transaction *t, struct sherd_transac
     out->goal = key->reads ? SHERD_GOAL_UPDATE : SHERD_GOAL_SET;
     out->is_provisional = true;
     out->home = t->home;
-    out->promises_first = key->reads && t->met_damage; /* then q will do */
     out->own_clock = out->asker_clock = t->id.clock;
     if (key->reads && key->existed && t->tries == 1) out->expected = key->read;
 }
@@ -159,7 +158,6 @@ static void on_prepared(struct sherd_transaction *t, uint16_t index, enum sherd_
 {
     const struct sherd_transaction_key *key = &t->keys[index];
 
-    if (outcome == SHERD_DAMAGED) t->met_damage = true;
     if (outcome == SHERD_CONFLICT) t->conflicts++;
     if (outcome == SHERD_NOT_FOUND) /* what was read */
         fail(t, index, SHERD_CONFLICT, false);

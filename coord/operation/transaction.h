@@ -68,7 +68,6 @@ struct sherd_transaction {
     /* What the try before ended with. */
     enum sherd_outcome earlier_outcome;
     uint16_t earlier_failed_index;
-    bool met_damage; /* in any try: a shard was refused as damaged */
 };
 
 /* What an operation is to do: the fields of struct sherd_operation of these names. Task `count` is
@@ -122,8 +121,8 @@ void sherd_transaction_told(struct sherd_transaction *t, uint16_t index, enum sh
 /* All tasks have ended: on to the next phase that has some, or DONE. */
 void sherd_transaction_next(struct sherd_transaction *t);
 
-/* Instead of the task of DECIDING, whose record cannot or must not be written: on to the next phase, or
- * DONE. This try ends as NO_QUORUM, and is worth another with another id. */
+/* Instead of the task of DECIDING, whose record cannot or must not be written: on to the next
+ * phase, or DONE. This try ends as NO_QUORUM, and is worth another with another id. */
 void sherd_transaction_leave_home(struct sherd_transaction *t);
 
 /* The longest wait after so many tries: each time longer. Many `conflicts` tell of a crowd, which

@@ -206,8 +206,8 @@ static void on_write_dead(struct sherd_turn *t)
     op->alive = false;
     op->bury = SHERD_BALLOT_ZERO;
     /* The keeper is about to mark out a few whose disks have failed. */
-    if (w->failing != 0 && w->failing == w->full && 2 * sherd_slots_count(w->failing) <= w->quorum.n &&
-        w->quorum.n > w->quorum.k)
+    if (w->failing != 0 && w->failing == w->full &&
+        2 * sherd_slots_count(w->failing) <= w->quorum.n && w->quorum.n > w->quorum.k)
         op->is_room_coming = true;
     if (w->reason == SHERD_REASON_DAMAGED && op->damaged_attempts < DAMAGED_ATTEMPTS_MAX)
         op->damaged_attempts++;

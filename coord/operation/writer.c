@@ -158,7 +158,8 @@ static void note_reason(struct sherd_writer *w, uint32_t bit, uint8_t reason)
         w->damaged |= bit;
     else if (reason == SHERD_REASON_DENIED)
         w->denied |= bit;
-    else if ((bit & w->counted) && (w->reason == SHERD_REASON_NONE || w->reason == SHERD_REASON_BALLOT))
+    else if ((bit & w->counted) &&
+             (w->reason == SHERD_REASON_NONE || w->reason == SHERD_REASON_BALLOT))
         w->reason = reason; /* VERSION says more than "a higher ballot" */
 }
 
@@ -217,7 +218,7 @@ void sherd_writer_answer(struct sherd_writer *w, uint8_t slot, const struct sher
     case SHERD_WRITER_ABORTING:
         on_abort_answer(w, bit, a);
         if (w->state == SHERD_WRITER_ABORTING && w->abort_stale != 0 && !is_proved_dead(w) &&
- (w->holders & ~w->dead & (~w->abort_stale | unanswered(w)) & env->reachable) == 0)
+            (w->holders & ~w->dead & (~w->abort_stale | unanswered(w)) & env->reachable) == 0)
             w->due_us = env->now_us; /* the epoch moved on: only a Finish can tell */
         break;
     case SHERD_WRITER_DONE: return;
@@ -253,8 +254,7 @@ static bool is_delayed_proposal(const struct sherd_writer *w, const struct sherd
 /* Who is denied can run no Finish, so the refusals still to come are its only proof. */
 static bool awaits_refusals(const struct sherd_writer *w, const struct sherd_env *env)
 {
-    return !w->finishes && env->now_us < w->abort_at_us &&
-           (unanswered(w) & ~w->dead) != 0 &&
+    return !w->finishes && env->now_us < w->abort_at_us && (unanswered(w) & ~w->dead) != 0 &&
            sherd_env_is_denied(env, w->voters, w->denied, w->quorum.q);
 }
 

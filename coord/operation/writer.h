@@ -17,7 +17,8 @@
 
 enum sherd_writer_state {
     SHERD_WRITER_PREPARING,
-    SHERD_WRITER_SETTLING,   /* complete; the ACKs of learners, or of a LENIENT write, may still come */
+    SHERD_WRITER_SETTLING, /* complete; the ACKs of learners, or of a LENIENT write, may still come
+                            */
     SHERD_WRITER_ABORTING,
     SHERD_WRITER_DONE,
 };
@@ -35,7 +36,7 @@ struct sherd_writer {
     /* The attempt: filled in by the parent. */
     struct sherd_ballot ballot, version, expect;
     struct sherd_meta meta; /* it names the members */
-    bool conditional;    /* PREPARE with expect */
+    bool conditional;       /* PREPARE with expect */
     bool finishes;       /* the proposal of a Finish; `expect` is the ballot that it chose */
     bool from_reserve;   /* a delete or a Finish */
     bool is_provisional; /* of a transaction: PREPARE is all */
@@ -43,8 +44,8 @@ struct sherd_writer {
     uint8_t min_shards;  /* of `counted` that must ACK */
     struct sherd_quorum quorum;
     uint32_t voters, holders, counted; /* of the epoch */
-    uint64_t abort_at_us;     /* 3/4 of the operation's deadline; of a Finish: soon, since it can be
-                                 repeated. Voters that are only behind put a Finish's off */
+    uint64_t abort_at_us; /* 3/4 of the operation's deadline; of a Finish: soon, since it can be
+                             repeated. Voters that are only behind put a Finish's off */
 
     enum sherd_writer_state state;
     enum sherd_writer_verdict verdict;
@@ -55,7 +56,8 @@ struct sherd_writer {
     uint32_t dead;           /* proved never to hold it, or to hold it no more */
     uint32_t abort_stale;    /* answered STALE to the ABORT: proves nothing */
     uint32_t contested;      /* refused for another writer, or for a newer epoch */
-    /* Why others have not taken it. Those that are left out keep their bit from earlier attempts. */
+    /* Why others have not taken it. Those that are left out keep their bit from earlier attempts.
+     */
     uint32_t stale;          /* answered STALE to the PREPARE */
     uint32_t full, ahead;    /* refused for want of room, for their clock */
     uint32_t busy, unpaid;   /* of `full`: they are making room; they want credit instead */
@@ -64,7 +66,7 @@ struct sherd_writer {
     uint32_t denied;         /* refused for lack of rights */
     uint32_t crowded;        /* refused an own attempt for too many undecided entries */
     uint32_t silent;         /* were gone, or did not answer in time */
-    uint8_t setbacks;        /* attempts in a row before this that met `stale`, `damaged` or `busy` */
+    uint8_t setbacks; /* attempts in a row before this that met `stale`, `damaged` or `busy` */
     bool awaits_stragglers;  /* `due_us` is the end of that wait */
     bool outvoted;           /* ABORTING: it never was complete, because members refused it */
     bool is_home_lost;       /* some node said so */
@@ -114,8 +116,7 @@ static inline uint32_t sherd_writer_met_stale(const struct sherd_writer *w)
 /* Whether the value is complete already, though the machine still waits for the last ACKs. */
 static inline bool sherd_writer_is_complete(const struct sherd_writer *w)
 {
-    return w->state == SHERD_WRITER_SETTLING ||
-           w->verdict == SHERD_WRITER_COMPLETE;
+    return w->state == SHERD_WRITER_SETTLING || w->verdict == SHERD_WRITER_COMPLETE;
 }
 
 #endif

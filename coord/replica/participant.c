@@ -211,7 +211,8 @@ static void drop_if(struct step *s, bool (*test)(const struct step *, const stru
     uint8_t kept = 0;
 
     for (uint8_t i = 0; i < s->record->count; i++) {
-        if (test(s, &s->record->entries[i]) && !sherd_ballot_equal(s->record->entries[i].ballot, s->remnant))
+        if (test(s, &s->record->entries[i]) &&
+            !sherd_ballot_equal(s->record->entries[i].ballot, s->remnant))
             s->change->dropped |= (uint16_t)(1u << i);
         else
             s->record->entries[kept++] = s->record->entries[i];
@@ -272,6 +273,15 @@ static bool is_long_past(const struct step *s)
     return sherd_clock_wall_ms(s->r->ballot.clock) + SHERD_CLOCK_BEHIND_MAX_MS < s->env->wall_ms;
 }
 
+/* Nobody can clear up a record on a disk that has failed, so the writer must do without it. */
+static void nack_for_record(struct step *s, enum sherd_reason reason)
+{
+    if (s->env->is_failing)
+        nack(s, SHERD_REASON_FULL);
+    else
+        nack_for_good(s, reason);
+}
+
 static void on_prepare(struct step *s)
 {
     const struct sherd_entry *have = find(s, s->r->ballot);
@@ -305,11 +315,11 @@ static void on_prepare(struct step *s)
     if (finishes && has_expect && has_room && !s->env->lacks_credit)
         drop_if(s, is_spare);      /* then there is a place */
     if (!finishes && is_locked(s)) /* who finishes has seen that it cannot be committed */
-        nack_for_good(s, SHERD_REASON_LOCKED);
+        nack_for_record(s, SHERD_REASON_LOCKED);
     else if (!finishes && has_expect && !meets_expect(s))
-        nack_for_good(s, SHERD_REASON_VERSION);
+        nack_for_record(s, SHERD_REASON_VERSION);
     else if (is_crowded(s))
-        nack_for_good(s, SHERD_REASON_UNDECIDED);
+        nack_for_record(s, SHERD_REASON_UNDECIDED);
     else if (s->env->lacks_credit)
         nack(s, SHERD_REASON_NO_CREDIT); /* no record: nobody would pay for it */
     else if (!has_room)
@@ -451,7 +461,9 @@ static void on_commit(struct step *s)
     /* Overtaken already: nothing of it is missed here. */
     if (!e && sherd_ballot_compare(s->r->ballot, newest_committed(s)) > 0)
         s->change->repair_me = true;
-    if (e && s->r->acked != 0 && ((s->env->holders & ~s->r->acked) != 0 || (e->meta.k != 0 && (e->meta.flags & SHERD_META_WHOLE))))
+    if (e && s->r->acked != 0 &&
+        ((s->env->holders & ~s->r->acked) != 0 ||
+         (e->meta.k != 0 && (e->meta.flags & SHERD_META_WHOLE))))
         s->change->repair_others = true;
     /* Who lacks b keeps what is below until it gets b: with neither, it would count against an
      * older value in a read that other nodes answered earlier. */
@@ -603,8 +615,8 @@ static void on_offer(struct step *s)
     const struct sherd_entry *marker = sherd_record_newest_committed(s->record);
 
     s->answer->kind = SHERD_ACK;
-    if (!marker || !sherd_meta_is_remnant(&s->r->meta, &marker->meta) || marker != s->record->entries ||
-        sherd_ballot_compare(s->r->ballot, marker->ballot) >= 0)
+    if (!marker || !sherd_meta_is_remnant(&s->r->meta, &marker->meta) ||
+        marker != s->record->entries || sherd_ballot_compare(s->r->ballot, marker->ballot) >= 0)
         return;
     if (s->env->damaged)
         nack(s, SHERD_REASON_DAMAGED);

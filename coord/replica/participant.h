@@ -27,6 +27,7 @@ struct sherd_participant_env {
     bool clean;        /* no older epoch open, no slot learning: tombstones may go (PROTOCOL 8) */
     bool room;         /* the store has room for this request's shard, or for the key's bounds */
     bool frees_room;   /* it needs none unless it is refused: a delete, or what may lead to one */
+    bool is_failing;   /* the store takes no changes */
     bool lacks_credit; /* the tenant's budget does not cover this PREPARE */
     bool damaged;      /* this request's shard does not fit its CRC */
     bool is_suspect;   /* an INSERT replaces the shard that is held: a reader found it wrong */

@@ -66,7 +66,8 @@ static bool may_retain(const struct sherd_partitions *all, const struct sherd_ma
 }
 
 /* Returns whether the data held so far must go. */
-static bool take_over(struct sherd_partitions *all, const struct sherd_map *map, uint16_t index, unsigned nodes)
+static bool take_over(struct sherd_partitions *all, const struct sherd_map *map, uint16_t index,
+                      unsigned nodes)
 {
     struct sherd_partition_state *mine = &all->states[index];
     const struct sherd_partition *p = &map->partitions[index];
@@ -203,10 +204,12 @@ static enum sherd_reason check(const struct sherd_partitions *all, uint16_t part
     return SHERD_REASON_NONE;
 }
 
-bool sherd_partitions_only_retains(const struct sherd_partitions *all, uint64_t partition, uint32_t epoch)
+bool sherd_partitions_only_retains(const struct sherd_partitions *all, uint64_t partition,
+                                   uint32_t epoch)
 {
     return partition < all->count && all->states[partition].epoch == epoch &&
-           all->states[partition].retained != 0 && sherd_partition_state_stored(&all->states[partition]) == 0;
+           all->states[partition].retained != 0 &&
+           sherd_partition_state_stored(&all->states[partition]) == 0;
 }
 
 static bool reads_retained(const struct sherd_partitions *all, const struct sherd_request *r)
@@ -224,7 +227,8 @@ enum sherd_reason sherd_partitions_check_request(const struct sherd_partitions *
 
     if (reads_retained(all, r)) return SHERD_REASON_NONE;
     if (reason != SHERD_REASON_NONE) return reason;
-    if ((r->kind == SHERD_READ || r->kind == SHERD_LIST) && sherd_partitions_lacks_lease(all, r->partition))
+    if ((r->kind == SHERD_READ || r->kind == SHERD_LIST) &&
+        sherd_partitions_lacks_lease(all, r->partition))
         return SHERD_REASON_SEALING;
     if (!sherd_request_has_home(r)) return SHERD_REASON_NONE;
     if (r->home.partition >= all->count) return SHERD_REASON_STRANGER;

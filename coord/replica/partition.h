@@ -34,7 +34,7 @@ struct sherd_partition_state {
     bool clean;
     bool lost;
     bool salvage;
-    bool needs_lease; /* to answer reads (PROTOCOL 7.3) */
+    bool needs_lease;    /* to answer reads (PROTOCOL 7.3) */
     bool has_all_voters; /* a voter in every slot */
     uint32_t holders;
     struct sherd_collection collection;
@@ -90,7 +90,8 @@ static inline bool sherd_partitions_is_replaced(const struct sherd_partitions *a
 }
 
 /* Whether the node has records of the partition, in that epoch, but no slot. */
-bool sherd_partitions_only_retains(const struct sherd_partitions *all, uint64_t partition, uint32_t epoch);
+bool sherd_partitions_only_retains(const struct sherd_partitions *all, uint64_t partition,
+                                   uint32_t epoch);
 
 static inline bool sherd_partitions_lacks_lease(const struct sherd_partitions *all,
                                                 uint16_t partition)

@@ -67,7 +67,8 @@ enum sherd_message_kind {
     /* to the keeper */
     SHERD_ACCOUNT = 60, /* body: a command or question for the accountant; answer RESULT */
     /* to the own node */
-    SHERD_RELEASE = 160, /* drop what is retained of the partition `since` (retained.h); answer ACK */
+    SHERD_RELEASE =
+        160, /* drop what is retained of the partition `since` (retained.h); answer ACK */
     /* answers */
     SHERD_ACK = 32,
     SHERD_NACK = 33,

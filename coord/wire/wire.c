@@ -275,7 +275,8 @@ static uint8_t *put_next_entry(uint8_t *at, struct sherd_wire_history *history,
 
     SHERD_ASSERT(e->shard.data == NULL || e->shard.size <= SHERD_CODED_BYTES_MAX);
     put_ballot_deltas(&w, e->ballot);
-    put_delta(&w, ENTRY_SHAPE, form | (uint64_t)(uint8_t)m->flags << 8 | (uint64_t)m->attributes_size << 16);
+    put_delta(&w, ENTRY_SHAPE,
+              form | (uint64_t)(uint8_t)m->flags << 8 | (uint64_t)m->attributes_size << 16);
     put_delta(&w, ENTRY_SIZE, m->size);
     put_delta(&w, ENTRY_EXPIRES, m->expires_ms);
     if (m->flags & SHERD_META_LARGE) put_delta(&w, ENTRY_UPLOADER, m->uploader);

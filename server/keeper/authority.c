@@ -8,11 +8,11 @@
 #include "client/base/log.h"
 #include "client/base/sparse.h"
 #include "coord/base/assert.h"
+#include "coord/map/stand_in.h"
 #include "coord/membership/map_codec.h"
 #include "coord/membership/takeover.h"
 #include "server/keeper/node_list.h"
 #include "server/keeper/stored_map.h"
-#include "coord/map/stand_in.h"
 
 enum {
     ADOPTED_MS = 2000, /* the time that other nodes have to show a newer map than one node did */

@@ -7,13 +7,13 @@
 #include <jansson.h>
 
 #include "coord/map/placement.h"
+#include "coord/map/stand_in.h"
+#include "coord/map/survivors.h"
 #include "coord/membership/nodes.h"
 #include "coord/membership/seal.h"
 #include "coord/membership/succession.h"
 #include "coord/membership/takeover.h"
 #include "server/keeper/rebalance/report.h"
-#include "coord/map/stand_in.h"
-#include "coord/map/survivors.h"
 
 static json_t *number(uint64_t n) { return json_integer((json_int_t)n); }
 
@@ -107,7 +107,7 @@ static json_t *without_quorum_json(const struct sherd_keeper_authority *a)
             uint8_t slot = sherd_slots_first(rest);
 
             if (sherd_member_is_alive(&m->members[p->node[slot]], a->now_ms) &&
-                     !sherd_seal_is_gone(m, i, p->node[slot], p->incarnation[slot]))
+                !sherd_seal_is_gone(m, i, p->node[slot], p->incarnation[slot]))
                 heard |= sherd_slot(slot);
         }
         to_write += sherd_slots_count(heard & p->voters) < sherd_partition_quorum(p).q;
@@ -126,7 +126,8 @@ static bool is_worn(const struct sherd_membership *m, uint16_t index)
     if (p->k == 0 || p->lost || !ns || sherd_namespace_is_expendable(ns)) return false;
     if (p->open_count < 2 && p->voters == sherd_partition_code_slots(p)) return false;
     for (uint32_t rest = sherd_partition_survivors(p); rest != 0; rest &= rest - 1)
-        if (!sherd_succession_suffices(m, p, sherd_partition_survivors(p) & ~sherd_slot(sherd_slots_first(rest))))
+        if (!sherd_succession_suffices(
+                m, p, sherd_partition_survivors(p) & ~sherd_slot(sherd_slots_first(rest))))
             return true;
     return false;
 }

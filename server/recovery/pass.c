@@ -9,8 +9,8 @@
 #include "coord/base/assert.h"
 #include "coord/base/bytes.h"
 #include "coord/map/retained.h"
-#include "coord/operation/rebuild.h"
 #include "coord/map/stand_in.h"
+#include "coord/operation/rebuild.h"
 
 enum {
     KEYS_A_TURN = 512,
@@ -327,7 +327,8 @@ static bool is_shed(const struct sherd_pass *pass, const struct sherd_seen *seen
     return seen->shed != 0 && pass->slot >= sherd_ecc_k(pass->ecc);
 }
 
-static void give_own(struct sherd_pass *pass, const struct sherd_partition *p, const struct sherd_seen *seen)
+static void give_own(struct sherd_pass *pass, const struct sherd_partition *p,
+                     const struct sherd_seen *seen)
 {
     uint64_t wall_ms = pass->turn->wall_ms;
 
@@ -374,7 +375,8 @@ static bool is_even(const struct sherd_partition *p, const struct sherd_answers 
 {
     uint32_t all = p->voters & a->heard & sherd_partition_code_slots(p);
 
-    return (all & ~seen->committed) == 0 && !sherd_partition_can_recode(p, &seen->meta, wall_ms) && !sherd_choose_recovered(p, a, seen) &&
+    return (all & ~seen->committed) == 0 && !sherd_partition_can_recode(p, &seen->meta, wall_ms) &&
+           !sherd_choose_recovered(p, a, seen) &&
            (sherd_meta_is_empty(&seen->meta, wall_ms) || (all & ~seen->shards & ~seen->shed) == 0);
 }
 
@@ -398,7 +400,9 @@ static bool needs_repair(const struct sherd_pass *pass, const struct sherd_parti
 /* Whether the newest entry is committed with its shards at all voters that a write would need. */
 static bool is_held_by_q(const struct sherd_partition *p, const struct sherd_answers *a)
 {
-    return a->count > 0 && sherd_quorum_spares_full(sherd_partition_quorum(p), p->voters & ~(a->seen[0].committed & a->seen[0].shards), false);
+    return a->count > 0 &&
+           sherd_quorum_spares_full(sherd_partition_quorum(p),
+                                    p->voters & ~(a->seen[0].committed & a->seen[0].shards), false);
 }
 
 static void take_key(struct sherd_pass *pass, const struct sherd_partition *p)

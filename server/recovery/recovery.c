@@ -9,9 +9,9 @@
 #include "client/base/sparse.h"
 #include "coord/base/bytes.h"
 #include "coord/map/retained.h"
+#include "coord/map/stand_in.h"
 #include "server/recovery/pass.h"
 #include "server/recovery/precedence.h"
-#include "coord/map/stand_in.h"
 
 enum {
     PASSES_MAX = 16,       /* some decode while others wait for pages */
@@ -182,7 +182,10 @@ static void survey(struct sherd_recovery *r, const struct sherd_sealed *sealed)
         bool open = is_workable(sealed, i);
         bool votes = slot >= 0 && !sealed->map->partitions[i].lost &&
                      sherd_slots_has(sealed->map->partitions[i].voters, (uint8_t)slot);
-        bool rebuild = open && sherd_slots_has(sherd_partition_rebuilders(&sealed->map->partitions[i]), (uint8_t)slot) && !sherd_bit(sealed->report.rebuilt, i);
+        bool rebuild = open &&
+                       sherd_slots_has(sherd_partition_rebuilders(&sealed->map->partitions[i]),
+                                       (uint8_t)slot) &&
+                       !sherd_bit(sealed->report.rebuilt, i);
         bool scan = open && votes && wants_scan(sealed, i, slot);
 
         end_long_rest(w);

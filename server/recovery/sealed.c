@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "client/engine/maps.h"
+#include "coord/map/retained.h"
 #include "coord/membership/map_codec.h"
 #include "coord/replica/partition.h"
 #include "server/common/map_new.h"
-#include "coord/map/retained.h"
 
 enum { OWN_TIMEOUT_MS = 2000, DOUBLINGS_MAX = 3, RETRY_MS = 20, FULL_RETRY_MS = 200 };
 
@@ -171,7 +171,8 @@ static void renew_bits(struct sherd_sealed *s, const struct sherd_map *map,
         sherd_put_bit(s->report.was_rebuilt, i,
                       sherd_signals_was_rebuilt(signals, i, map->partitions[i].epoch,
                                                 own_incarnation(map, self, i)));
-        s->report.retained[i] = atomic_load(&signals->retained[i]) | (s->report.retained[i] & SHERD_RETAINED_OFFERED);
+        s->report.retained[i] =
+            atomic_load(&signals->retained[i]) | (s->report.retained[i] & SHERD_RETAINED_OFFERED);
         if (is_same_work(s->map, map, self, i)) continue;
         s->report.retained[i] &= (uint8_t)~SHERD_RETAINED_OFFERED;
         sherd_put_bit(s->report.rebuilt, i, false);

@@ -257,15 +257,20 @@ static bool find_credit(struct sherd_key_requests *k, struct sherd_metering *met
     return verdict != SHERD_CREDIT_WAIT;
 }
 
+static bool is_failing(const struct sherd_key_requests *k, uint16_t partition)
+{
+    const struct sherd_store *store = sherd_stores_of(k->stores, partition);
+
+    return store->ops->fault(store) < 0;
+}
+
 /* The flags of an answer. */
 static uint8_t why_no_space(const struct sherd_key_requests *k, uint16_t partition,
                             enum sherd_space space)
 {
-    const struct sherd_store *store = sherd_stores_of(k->stores, partition);
-
     return (uint8_t)((space == SHERD_SPACE_COMING ? SHERD_ANSWER_BUSY : 0) |
                      (k->eviction->capacity.has_met_quota ? SHERD_ANSWER_QUOTA : 0) |
-                     (store->ops->fault(store) < 0 ? SHERD_ANSWER_FAILING : 0));
+                     (is_failing(k, partition) ? SHERD_ANSWER_FAILING : 0));
 }
 
 static void count_store_failure(struct sherd_key_requests *k, int rc)
@@ -287,6 +292,7 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r,
         .voter = state->voter,
         .clean = state->clean,
         .holders = state->holders,
+        .is_failing = r->kind == SHERD_PREPARE && is_failing(k, r->partition),
         .damaged = brings_damage(r),
         .is_suspect =
             from.is_local && sherd_suspects_has(&k->records->suspicion.suspects, r->key_hash),

@@ -401,7 +401,8 @@ static void look(struct chaos *c, struct cluster *cluster)
                 s->rescan + s->backlog == 0;
         whole = whole && s->repair_list + s->undecided + s->undecided_queue == 0;
     }
-    clean = clean && (weak == 0 || (c->nodes > c->k + c->m && votes >= (uint64_t)c->partitions * (c->k + c->m)));
+    clean = clean && (weak == 0 ||
+                      (c->nodes > c->k + c->m && votes >= (uint64_t)c->partitions * (c->k + c->m)));
     note_keeper(c, witnesses, began_us);
     c->weak = weak;
     c->map_version = version;

@@ -6,7 +6,8 @@
  *   --tellers N   threads of each of the three clients that work in transactions (1)
  *   --security none|keys   with keys, `sherd cluster init` sets the cluster up (none)
  *   --lease folder|etcd    the back end of the keeper's lease (folder; with keys, etcd)
- *   --faults all|hosts     hosts: only whole hosts are lost (hosts.h), and nodes may be spares (all)
+ *   --faults all|hosts     hosts: only whole hosts are lost (hosts.h), and nodes may be spares
+ * (all)
  *   --capture FILE         tcpdump writes all traffic between the hosts to FILE
  *
  * Then everything is mended, and within a minute the cluster must be healthy, every key readable,
@@ -25,9 +26,9 @@
 #include "tests/chaos/cache.h"
 #include "tests/chaos/events.h"
 #include "tests/chaos/faults/faults.h"
-#include "tests/chaos/history.h"
 #include "tests/chaos/faults/hosts.h"
 #include "tests/chaos/faults/keepers.h"
+#include "tests/chaos/history.h"
 #include "tests/chaos/members.h"
 #include "tests/chaos/mover.h"
 #include "tests/chaos/setup.h"
@@ -158,7 +159,8 @@ static void parse(int argc, char **argv)
     if (chaos.has_keys) chaos.members = MEMBERS_COUNT;
     if (chaos.nodes == 0) chaos.nodes = chaos.k + chaos.m;
     /* One shard on each node is checked at the end; and a node is lost again and again. */
-    if (chaos.nodes < chaos.k + chaos.m || (has_spares() && !loses_hosts) || (loses_hosts && chaos.has_moves) || chaos.nodes < 3 || chaos.m < 1 ||
+    if (chaos.nodes < chaos.k + chaos.m || (has_spares() && !loses_hosts) ||
+        (loses_hosts && chaos.has_moves) || chaos.nodes < 3 || chaos.m < 1 ||
         chaos.k < 1U + chaos.has_moves ||
         chaos.nodes + CHAOS_WORKERS + chaos.members > NET_HOSTS_MAX)
         usage(2);
@@ -185,7 +187,8 @@ static void keep_folder(void)
         "again: tests/chaos/run.sh --minutes %g --seed %llu --code %u+%u --store %s --tellers %u "
         "--security %s --lease %s --moves %s --nodes %u --faults %s\n",
         minutes, (unsigned long long)chaos.seed, chaos.k, chaos.m, store_name(), tellers,
-        chaos.has_keys ? "keys" : "none", lease_name(), chaos.has_moves ? "yes" : "no", chaos.nodes, loses_hosts ? "hosts" : "all");
+        chaos.has_keys ? "keys" : "none", lease_name(), chaos.has_moves ? "yes" : "no", chaos.nodes,
+        loses_hosts ? "hosts" : "all");
     fflush(stdout);
 }
 

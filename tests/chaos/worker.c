@@ -199,8 +199,7 @@ static void expect_redundancy(const struct slot *s)
         events_namespace(s->key) ? control->second_min_shards : control->min_shards;
 
     if (op->kind == SHERD_OP_GET || op->outcome != SHERD_OK) return;
-    if (op->shards_held == 0 || op->shards_held >= min_shards)
-        return;
+    if (op->shards_held == 0 || op->shards_held >= min_shards) return;
     fprintf(stderr, "%s was acknowledged with %u shards\n", s->key, op->shards_held);
     exit(1);
 }

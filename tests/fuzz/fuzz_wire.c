@@ -93,7 +93,8 @@ static void check_message(const struct sherd_bytes *frames, size_t frame_count)
         rc = recode(&in, &again);
     }
     SHERD_ASSERT(rc == -EBADMSG || rc == -ENODATA);
-    if (rc == -ENODATA && !in.has_skipped) fuzz_same((struct sherd_bytes){again.data, again.size}, frames[0]);
+    if (rc == -ENODATA && !in.has_skipped)
+        fuzz_same((struct sherd_bytes){again.data, again.size}, frames[0]);
     free(again.data);
 }
 
@@ -147,7 +148,8 @@ static void on_page(struct sherd_bytes body)
         SHERD_ASSERT(count <= SHERD_ENTRIES_MAX);
         SHERD_ASSERT(sherd_wire_put_item(&again, key, entries, count) == 0);
         if (again.size == at) /* else a field of a later release was skipped */
-            fuzz_same((struct sherd_bytes){again.data, again.size}, (struct sherd_bytes){body.data, at});
+            fuzz_same((struct sherd_bytes){again.data, again.size},
+                      (struct sherd_bytes){body.data, at});
         SHERD_ASSERT(again.size <= at);
     }
     SHERD_ASSERT(rc == -EBADMSG || (rc == -ENODATA && at == body.size));

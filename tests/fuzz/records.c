@@ -32,7 +32,7 @@ static struct sherd_meta meta_of(struct sherd_bytes_reader *b)
     m.checksum = sherd_bytes_take_u64(b);
     m.expires_ms = sherd_bytes_take_u64(b);
     m.size = sherd_bytes_take_u32(b) % (SHERD_VALUE_BYTES_MAX + 1);
-    
+
     uint8_t bits = sherd_bytes_take_u8(b);
 
     m.flags = bits & (15 | SHERD_META_PROVISIONAL);

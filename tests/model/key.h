@@ -346,7 +346,8 @@ static void forget(struct op *o)
         o->fh[b] = 0;
 }
 
-/* `current` is the epoch that needs a read quorum. Of older ones, one member of each write will do. */
+/* `current` is the epoch that needs a read quorum. Of older ones, one member of each write will do.
+ */
 static int is_fresh(const struct op *o, int current, int since)
 {
 #ifdef BREAK_forget_old_epochs

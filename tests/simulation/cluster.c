@@ -289,8 +289,7 @@ static const struct sim_op *call_as_it_is(struct sim_cluster *c, enum history_ki
     return o;
 }
 
-const struct sim_op *sim_call(struct sim_cluster *c, enum history_kind kind,
-                                          uint8_t key)
+const struct sim_op *sim_call(struct sim_cluster *c, enum history_kind kind, uint8_t key)
 {
     const struct sim_op *o = NULL;
 
@@ -581,7 +580,8 @@ static void lose_many(struct sim_cluster *c)
     uint64_t misses = 0;
     const char *why;
 
-    for (uint8_t key = 0; key < c->keys; key++) /* where `undone`, sim_settle() did not wait for all */
+    for (uint8_t key = 0; key < c->keys;
+         key++) /* where `undone`, sim_settle() did not wait for all */
         may_go[key] = !sim_is_key_settled(c, key, false, &why);
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++)
         may_go[key] |= is_lost(c, key);

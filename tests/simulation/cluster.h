@@ -44,7 +44,7 @@ enum {
     SIM_MESSAGE_BYTES_MAX = 16384,
     SIM_MARKERS_MAX = 32,
     SIM_SCAN_US = 7 * SIM_SECOND, /* and the map that follows it */
-    SIM_SKIPS_MAX = 4096, /* calls and faults that can be left out, each */
+    SIM_SKIPS_MAX = 4096,         /* calls and faults that can be left out, each */
 };
 
 /* Wall clocks when the time of the world is 0. */
@@ -149,7 +149,7 @@ struct sim_config {
     bool rights;                 /* clients have limited rights, which change (rights.h) */
     bool moves;                  /* slots move in every schedule, not just in some (moves.h) */
     bool reboots; /* node after node stays down until it is parked (coord/map/stand_in.h) */
-    bool host;                   /* a whole host is lost while it writes (host.h) */
+    bool host;    /* a whole host is lost while it writes (host.h) */
     bool trace;
     bool quiet;                    /* prints no history of a failure */
     const struct sim_skips *skips; /* NULL: none */
@@ -343,7 +343,7 @@ struct sim_node {
     struct sherd_partition_state states[SIM_PARTITIONS_MAX];
     const struct sim_map *map;
     uint8_t rebuilt[SHERD_PARTITIONS / 8], scanned[SHERD_PARTITIONS / 8];
-    uint32_t offered_in[SIM_PARTITIONS_MAX]; /* the epoch of its last offer of retained shards */
+    uint32_t offered_in[SIM_PARTITIONS_MAX];   /* the epoch of its last offer of retained shards */
     uint8_t was_rebuilt[SHERD_PARTITIONS / 8]; /* of these, only this outlasts a stop */
     uint8_t roles[SIM_CLIENTS_MAX];            /* enum sim_role, as far as this node has heard */
     uint8_t calm_role;                         /* of the first client, in the calm */
@@ -415,10 +415,10 @@ struct sim_network {
     X(stops, "servers stopped")                                     \
     X(wipes, "losses of state")                                     \
     X(lost_many, "losses of m states at once")                      \
-    X(hosts, "hosts lost") \
-    X(went_on, "... keys that were written meanwhile") \
-    X(further, "... further losses after that") \
-    X(dense, "dense shards stored") \
+    X(hosts, "hosts lost")                                          \
+    X(went_on, "... keys that were written meanwhile")              \
+    X(further, "... further losses after that")                     \
+    X(dense, "dense shards stored")                                 \
     X(ruins, "partitions given up")                                 \
     X(away, "calms with a bare quorum")                             \
     X(damages, "losses of a partition's state")                     \
@@ -483,7 +483,7 @@ struct sim_network {
     X(audits, "audits")                                             \
     X(audits_failed, "... that failed")                             \
     X(lost_markers, "values lost beyond the code")                  \
-    X(revived, "... that came back") \
+    X(revived, "... that came back")                                \
     X(misses, "values that a cache lost")                           \
     X(early_misses, "misses of values freed too early for a clock") \
     X(shed, "parity shards shed")                                   \

@@ -25,8 +25,8 @@ enum { RUNS_MAX = 1 << 30 };
 struct options {
     uint64_t seed, runs;
     unsigned k, m;
-    bool large, takeover, rack, straddle, expiry, cache, namespaces, uploads, rights, moves, host, reboots, trace,
-        shrink;
+    bool large, takeover, rack, straddle, expiry, cache, namespaces, uploads, rights, moves, host,
+        reboots, trace, shrink;
 };
 
 static int usage(FILE *to)
@@ -95,7 +95,7 @@ static bool parse(int argc, char **argv, struct options *o)
         {"rights",     no_argument,       NULL, 'i'},
         {"moves",      no_argument,       NULL, 'm'},
         {"host",       no_argument,       NULL, 'h'},
-        {"reboots",       no_argument,       NULL, 'b'},
+        {"reboots",    no_argument,       NULL, 'b'},
         {"trace",      no_argument,       NULL, 't'},
         {"shrink",     no_argument,       NULL, 'k'},
         {NULL,         0,                 NULL, 0  }
@@ -194,7 +194,7 @@ static bool run(const struct options *o, struct sim_code code, struct sim_code o
                                     .large = o->large,
                                     .takeover = o->takeover,
                                     .rack = o->rack,
-.reboots = o->reboots,
+                                    .reboots = o->reboots,
                                     .straddle = o->straddle,
                                     .expiry = o->expiry || o->cache,
                                     .full_cache = o->cache,
@@ -202,7 +202,7 @@ static bool run(const struct options *o, struct sim_code code, struct sim_code o
                                     .uploads = o->uploads,
                                     .rights = o->rights,
                                     .moves = o->moves,
-.host = o->host,
+                                    .host = o->host,
                                     .trace = o->trace,
                                     .checker = checker};
         sim_cluster_run(c, &config, counts);

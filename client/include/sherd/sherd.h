@@ -232,7 +232,8 @@ struct sherd_op {
     bool fetched;    /* GET, LOOK: the key was not cached, and the origin was asked */
     bool compressed; /* EXPLAIN: as the next five */
     uint8_t k, slot_count;
-    uint8_t value_k; /* shards that decode the value: fewer than k if nodes were away for its write */
+    uint8_t
+        value_k; /* shards that decode the value: fewer than k if nodes were away for its write */
     uint16_t partition;
     struct sherd_slot_info slots[32];
     struct sherd_absence absence; /* GET, LOOK with `tell_deletion` that found no version */

@@ -25,7 +25,8 @@ struct layout {
 };
 
 /* The options and the meta are given for a cell that is being made, because it has no tail yet. */
-static inline struct layout layout_with(const struct sherd_store_cell *c, unsigned options, const struct sherd_meta *meta)
+static inline struct layout layout_with(const struct sherd_store_cell *c, unsigned options,
+                                        const struct sherd_meta *meta)
 {
     size_t key_size = (options >> SHERD_CELL_KEY_SHIFT) << 8 | c->key_size_lower;
     struct layout at;
@@ -34,7 +35,8 @@ static inline struct layout layout_with(const struct sherd_store_cell *c, unsign
     at.extension = at.expiry + (c->has_expiry ? SHERD_CELL_EXPIRY_BYTES : 0U);
     at.version = at.extension;
     if (c->is_extended)
-        at.version += meta ? sherd_meta_extension_size(meta) : sherd_meta_extension_size_at(c->tail + at.extension, options);
+        at.version += meta ? sherd_meta_extension_size(meta)
+                           : sherd_meta_extension_size_at(c->tail + at.extension, options);
     at.value_size = at.version + ((options & SHERD_CELL_VERSIONED) ? SHERD_CELL_BALLOT_BYTES : 0U);
     at.writer = at.value_size + ((options & SHERD_CELL_SIZED) ? SHERD_CELL_SIZE_BYTES : 0U);
     at.shard = at.writer + (c->writer == SHERD_NO_WRITER ? sizeof(struct sherd_writer) : 0U);
@@ -123,7 +125,8 @@ zmq_msg_t *sherd_store_cell_frame(struct sherd_store_cell *c)
 /* A cell with this head, these options and the key. The rest of its tail is the caller's. */
 static inline struct sherd_store_cell *new_cell(struct sherd_slabs *slabs, uint16_t partition,
                                                 struct sherd_store_cell *head, unsigned options,
-const struct sherd_meta *meta, struct sherd_bytes key)
+                                                const struct sherd_meta *meta,
+                                                struct sherd_bytes key)
 {
     uint16_t all = (uint16_t)(options | (key.size >> 8) << SHERD_CELL_KEY_SHIFT);
 

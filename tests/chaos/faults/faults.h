@@ -21,8 +21,8 @@
 #ifndef SHERD_TESTS_CHAOS_FAULTS_FAULTS_H
 #define SHERD_TESTS_CHAOS_FAULTS_FAULTS_H
 
-#include "tests/chaos/faults/allowance.h"
 #include "tests/chaos/cluster.h"
+#include "tests/chaos/faults/allowance.h"
 #include "tests/chaos/faults/fault.h"
 
 enum { FAULTS_AT_ONCE = 4, FAULT_RECOVERIES_MAX = 4096 };

@@ -46,7 +46,7 @@ echo "== a node that is down counts"
 node kill 1
 expect 5 sherd whatif stop 2 --timeout 500
 prints 'already down: 1'
-until_it_prints '128 moves cannot begin' sherd rebalance status --timeout 500
+until_it_prints '128 slots cannot leave' sherd rebalance status --timeout 500
 node start 1
 
 echo "== they end"

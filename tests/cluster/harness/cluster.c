@@ -450,7 +450,9 @@ static bool is_healthy(void *context)
         }
         if (i == 0) first = stats;
         votes += stats.voting;
-        if (!node_is_well(i, &stats, has_spares ? stats.voting : info.partitions, first.map_version)) return false;
+        if (!node_is_well(i, &stats, has_spares ? stats.voting : info.partitions,
+                          first.map_version))
+            return false;
     }
     snprintf(trouble, sizeof(trouble), "a slot has no voter");
     return !has_spares || votes == (uint64_t)info.partitions * (c->k + c->m);

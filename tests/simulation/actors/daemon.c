@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "coord/map/retained.h"
+#include "coord/map/stand_in.h"
 #include "coord/operation/rebuild.h"
 #include "server/store/summary.h"
 #include "tests/simulation/actors/collector.h"
@@ -15,7 +16,6 @@
 #include "tests/simulation/scenarios/namespaces.h"
 #include "tests/simulation/scenarios/transactions.h"
 #include "tests/simulation/scenarios/uploads.h"
-#include "coord/map/stand_in.h"
 
 enum {
     TIMEOUT_US = 2000 * SIM_MS,
@@ -289,7 +289,8 @@ static void look_for_job(struct sim_node *n, uint16_t index)
 {
     const struct sherd_partition_state *mine = &n->states[index];
     const struct sherd_partition *p = partition_of(n, index);
-    bool learner = mine->incarnation != 0 && sherd_slots_has(sherd_partition_rebuilders(p), mine->slot);
+    bool learner =
+        mine->incarnation != 0 && sherd_slots_has(sherd_partition_rebuilders(p), mine->slot);
     bool scanner =
         mine->voter && sherd_partition_needs_scan(p) && sherd_slots_first(p->voters) == mine->slot;
 
@@ -560,7 +561,8 @@ void sim_daemon_tick(struct sim_node *n)
         if (key >= c->keys) sim_record_sweep(n, key);
         if (is_due(n, key) || cell->is_asked)
             start_task(n, key, TASK_SWEEP);
-        else if ((cell->repair || lacks_shard(n, key) || can_recode(n, key)) && cell->repair_at_us <= c->world.now_us)
+        else if ((cell->repair || lacks_shard(n, key) || can_recode(n, key)) &&
+                 cell->repair_at_us <= c->world.now_us)
             start_repair(n, key);
     }
     sim_uploads_collect(n);

@@ -271,7 +271,8 @@ static struct sherd_event encode_old(struct sim_op *o)
     if (has_no_memory(o, &refusal)) return refusal;
     if (comes_out_wrong(o)) return (struct sherd_event){.kind = SHERD_EVENT_CORRUPT};
     if (sim_pieces_join(o, bytes)) {
-        if (o->op.revives && sim_value_read(bytes, sherd_meta_coded_size(&o->op.found), &o->current))
+        if (o->op.revives &&
+            sim_value_read(bytes, sherd_meta_coded_size(&o->op.found), &o->current))
             sim_markers_note_revival(o, o->current);
         sim_value_encode(sim_op_code(o), o->op.cut_k, bytes, sherd_meta_coded_size(&o->op.found),
                          &o->old_shards);

@@ -6,6 +6,7 @@
 #include "coord/membership/takeover.h"
 #include "tests/simulation/actors/engine.h"
 #include "tests/simulation/actors/lease.h"
+#include "tests/simulation/actors/offer.h"
 #include "tests/simulation/faults/faults.h"
 #include "tests/simulation/faults/losses.h"
 #include "tests/simulation/network.h"
@@ -143,6 +144,8 @@ static bool publish(struct sim_keeper *k)
 
     k->next->predecessor = k->held ? k->held->hash : 0;
     if (!is_deposed(k)) sim_audit_judge_next(k);
+    for (uint16_t i = 0; k->map->version != 0 && i < k->map->partition_count; i++)
+        sim_offer_judge_next(k, i);
     if (!write_next(k, (uint8_t)k->machine.change.action)) return false;
     sherd_membership_commit(&k->machine);
     if (drops && k->cluster->weather.keeper_lost && sim_bad_luck(k->cluster, 500000))

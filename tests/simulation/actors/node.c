@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "coord/map/retained.h"
 #include "tests/simulation/actors/collector.h"
 #include "tests/simulation/actors/daemon.h"
 #include "tests/simulation/actors/engine.h"
@@ -17,7 +18,6 @@
 #include "tests/simulation/scenarios/rights.h"
 #include "tests/simulation/scenarios/uploads.h"
 #include "tests/simulation/story.h"
-#include "coord/map/retained.h"
 
 enum { TICK_US = 100 * SIM_MS, PAGE_BYTES = SIM_MESSAGE_BYTES_MAX - 1024 };
 
@@ -250,7 +250,9 @@ static struct sherd_participant_env env_of(struct sim_node *n, const struct sher
         .voter = p->voter,
         .clean = p->clean,
         .room = !full,
-        .lacks_credit = full && !c->cache && is_refused_for_credit(n, r),
+        .is_failing = sim_node_refuses_changes(n),
+        .lacks_credit =
+            full && !c->cache && !sim_node_refuses_changes(n) && is_refused_for_credit(n, r),
         .damaged = r->shard.size != 0 && sherd_crc32c(r->shard.data, r->shard.size) != r->crc,
         .holders = p->holders,
         .sheds = sheds(n, r->partition),
@@ -318,7 +320,8 @@ static bool serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
     if (c->cache && a.kind == SHERD_NACK &&
         (a.reason == SHERD_REASON_FULL || a.reason == SHERD_REASON_STORE_FULL))
         a.flags |= SHERD_ANSWER_BUSY; /* it is evicting */
-    if (a.reason == SHERD_REASON_FULL && sim_node_refuses_changes(n)) a.flags |= SHERD_ANSWER_FAILING;
+    if (a.reason == SHERD_REASON_FULL && sim_node_refuses_changes(n))
+        a.flags |= SHERD_ANSWER_FAILING;
     carry_out(&change, r, &record, &copy);
     if (!sim_record_is_same(&record, &copy))
         sim_fail(&c->world, "the change of message %u does not say what became of the record",
@@ -597,7 +600,10 @@ void sim_node_report(struct sim_node *n)
                                           n->states[i].forgotten))
             report.forgotten[i / 8] |= (uint8_t)(1u << i % 8);
     for (uint16_t i = 0; i < n->cluster->partitions; i++)
-        report.retained[i] = n->states[i].retained | (n->states[i].retained != 0 && n->offered_in[i] == n->states[i].epoch ? SHERD_RETAINED_OFFERED : 0);
+        report.retained[i] = n->states[i].retained |
+                             (n->states[i].retained != 0 && n->offered_in[i] == n->states[i].epoch
+                                  ? SHERD_RETAINED_OFFERED
+                                  : 0);
     sim_clocks_report_frozen(n, report.frozen);
     r.body.size = sherd_report_encode(&report, room, sizeof(room));
     SHERD_ASSERT(r.body.size != 0);
@@ -610,14 +616,19 @@ static bool is_cut(const struct sim_cluster *c, uint8_t a, uint8_t b)
            c->network.cut_until_us[b][a] > c->world.now_us;
 }
 
-/* As server/recovery/standing/vouchers.c. An answer that takes time would only shorten the lease. */
+/* As server/recovery/standing/vouchers.c. An answer that takes time would only shorten the lease.
+ */
 static void renew_read_lease(struct sim_node *n)
 {
     const struct sim_cluster *c = n->cluster;
 
     for (const struct sim_node *peer = c->node; peer < c->node + c->nodes; peer++)
-        if (peer != n && peer->up && peer->frozen_until_us <= c->world.now_us && !is_cut(c, n->id, peer->id))
-            sherd_read_lease_note(&n->read_lease, n->map->map, n->all.version, (struct sherd_vouching){peer->id, peer->incarnation, peer->all.version, c->world.now_us / SIM_MS});
+        if (peer != n && peer->up && peer->frozen_until_us <= c->world.now_us &&
+            !is_cut(c, n->id, peer->id))
+            sherd_read_lease_note(&n->read_lease, n->map->map, n->all.version,
+                                  (struct sherd_vouching){peer->id, peer->incarnation,
+                                                          peer->all.version,
+                                                          c->world.now_us / SIM_MS});
     n->read_lease_until_ms = sherd_read_lease_until_ms(&n->read_lease, n->map->map, n->id);
 }
 
@@ -683,8 +694,8 @@ void sim_node_stop(struct sim_node *n)
 
 void sim_node_forget(struct sim_node *n, uint16_t partition)
 {
-    sim_trace(&n->cluster->world, "node %u: what it has of partition %u is damaged, or surplus", n->id,
-              partition);
+    sim_trace(&n->cluster->world, "node %u: what it has of partition %u is damaged, or surplus",
+              n->id, partition);
     sherd_partitions_forget(&n->all, partition);
     drop_partition(n, partition);
     clear_work(n, partition);

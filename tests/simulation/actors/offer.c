@@ -52,3 +52,22 @@ void sim_offer_look(struct sim_node *n, uint16_t index)
     n->offered_in[index] = p->epoch;
     if (releases) sim_node_forget(n, index);
 }
+
+void sim_offer_judge_next(const struct sim_keeper *k, uint16_t index)
+{
+    const struct sherd_partition *p = &k->map->partitions[index];
+    const struct sherd_partition *next = &k->next->partitions[index];
+    const struct sherd_namespace *ns = sherd_namespaces_of_partition(&k->map->namespaces, index);
+
+    /* Otherwise writes may wait for the spare. */
+    if (!ns || sherd_namespace_min_shards(ns) > p->k || p->epoch > k->map->live) return;
+    for (uint32_t rest = next->learners & ~sherd_partition_holders(p); rest != 0;
+         rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        uint8_t retained = k->machine.members[next->node[slot]].retained[index];
+        const struct sim_node *n = &k->cluster->node[next->node[slot]];
+
+        if (sherd_retained_awaits_offer(retained) && sherd_retained_slot(retained) != slot)
+            sim_fail(&k->cluster->world, "node %u must drop shards that it has not offered", n->id);
+    }
+}

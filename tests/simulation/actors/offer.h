@@ -6,4 +6,7 @@
 
 void sim_offer_look(struct sim_node *n, uint16_t index);
 
+/* Of the map that the keeper is about to publish. */
+void sim_offer_judge_next(const struct sim_keeper *k, uint16_t index);
+
 #endif

@@ -16,7 +16,8 @@ static struct sim_piece *piece_of(struct sim_op *o, uint8_t slot, const struct s
 {
     struct sim_piece *p = o->pieces;
 
-    while (p && (p->slot != slot || p->k != e->meta.k || !sherd_ballot_equal(p->version, e->version)))
+    while (p &&
+           (p->slot != slot || p->k != e->meta.k || !sherd_ballot_equal(p->version, e->version)))
         p = p->next;
     if (p) return p;
     p = sim_alloc(&o->client->cluster->world, sizeof(*p));
@@ -66,7 +67,8 @@ static void gather(const struct sim_op *o, const void *pieces[SIM_SLOTS_MAX])
 
     memset(pieces, 0, SIM_SLOTS_MAX * sizeof(pieces[0]));
     for (const struct sim_piece *p = o->pieces; p; p = p->next) {
-        if (sherd_ballot_equal(p->version, o->op.version) && p->k == o->op.found.k && p->size == size)
+        if (sherd_ballot_equal(p->version, o->op.version) && p->k == o->op.found.k &&
+            p->size == size)
             pieces[p->slot] = p->bytes;
     }
 }
@@ -79,7 +81,8 @@ bool sim_pieces_join(struct sim_op *o, uint8_t *bytes)
 
     gather(o, pieces);
     if (size > SIM_VALUE_BYTES_MAX) return false;
-    if (sherd_ecc_join(sim_op_code(o)->ecc[k_of(o, &o->op.found)], pieces, size, bytes) < 0) return false;
+    if (sherd_ecc_join(sim_op_code(o)->ecc[k_of(o, &o->op.found)], pieces, size, bytes) < 0)
+        return false;
     if (o->op.found.flags & SHERD_META_LARGE) /* see uploads.h */
         return sim_value_read(bytes, size, &value) && value == o->op.found.size;
     return sherd_checksum(bytes, size) == o->op.found.checksum;

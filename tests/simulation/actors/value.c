@@ -44,7 +44,8 @@ void sim_value_encode(const struct sim_code *code, uint8_t k, const uint8_t *byt
 bool sim_code_open(struct sim_code *code)
 {
     for (uint8_t k = 1; k <= code->k; k++)
-        if (sherd_ecc_new(k, (uint8_t)(sherd_code_width(code->k, code->m) - k), &code->ecc[k]) < 0) return false;
+        if (sherd_ecc_new(k, (uint8_t)(sherd_code_width(code->k, code->m) - k), &code->ecc[k]) < 0)
+            return false;
     return true;
 }
 

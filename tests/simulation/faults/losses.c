@@ -165,8 +165,9 @@ static bool lacks_witnesses(const struct sim_cluster *c, const struct sherd_map 
         for (uint32_t rest = x->voters; rest; rest &= rest - 1)
             witnesses += sim_losses_is_intact(c, i, p, x, sherd_slots_first(rest)) &&
                          !lacks_witness(c, x, sherd_slots_first(rest));
-        if (witnesses < quorum.r || (witnesses < quorum.q && sherd_quorum_needs_lease(quorum, c->nodes) &&
-                                     2 * intact < c->nodes))
+        if (witnesses < quorum.r ||
+            (witnesses < quorum.q && sherd_quorum_needs_lease(quorum, c->nodes) &&
+             2 * intact < c->nodes))
             return true;
     }
     return false;
@@ -247,6 +248,7 @@ void sim_losses_judge_write(const struct sim_op *o)
         return;
 
     const struct sherd_namespace *ns = sherd_namespaces_of_key(&o->op.map->namespaces, o->op.key);
-    if (ns && sherd_slots_count(sherd_partition_counted(o->op.partition)) < sherd_namespace_min_shards(ns))
+    if (ns && sherd_slots_count(sherd_partition_counted(o->op.partition)) <
+                  sherd_namespace_min_shards(ns))
         sim_fail(&c->world, "key %u: a write is acknowledged with too few shards", o->key);
 }

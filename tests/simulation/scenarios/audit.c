@@ -1,7 +1,7 @@
 #include "tests/simulation/scenarios/audit.h"
 
-#include "tests/simulation/network.h"
 #include "coord/map/stand_in.h"
+#include "tests/simulation/network.h"
 
 void sim_audit_cut_off(struct sim_cluster *c, uint8_t node, uint64_t time_us)
 {

@@ -11,9 +11,11 @@
 
 static constexpr uint64_t GOES_ON_US = UINT64_C(10) * SIM_SECOND;
 static constexpr uint64_t CALL_US = UINT64_C(3) * SIM_SECOND;
+static constexpr uint64_t AGAIN_US = UINT64_C(500) * SIM_MS;
+static constexpr uint64_t OVERDUE_US = UINT64_C(65) * SIM_SECOND;
 static constexpr uint64_t AWAY_US = UINT64_C(600) * SIM_SECOND;
 
-enum fate : uint8_t { FATE_STOPS, FATE_LOSES_DISKS, FATE_IS_CUT_OFF, FATE_COUNT };
+enum fate : uint8_t { FATE_STOPS, FATE_LOSES_DISKS, FATE_IS_CUT_OFF, FATE_DISKS_FAIL, FATE_COUNT };
 
 struct host {
     enum fate fate;
@@ -79,6 +81,13 @@ static void strike(struct sim_cluster *c, const struct host *h)
     for (uint8_t i = 0; i < c->clients; i++)
         if (i == 0 || sim_below(&c->world, 4) != 0) sim_faults_restart_client(&c->client[i]);
     if (sim_below(&c->world, 3) == 0) sim_faults_stop_keeper(c);
+    if (h->fate == FATE_DISKS_FAIL) {
+        for (uint32_t rest = h->nodes; rest != 0; rest &= rest - 1) {
+            c->node[sherd_slots_first(rest)].full_until_us = UINT64_MAX;
+            c->node[sherd_slots_first(rest)].cannot_write = true;
+        }
+        return;
+    }
     if (h->fate != FATE_IS_CUT_OFF) {
         sim_faults_take_away(c, h->nodes, h->fate == FATE_LOSES_DISKS);
         return;
@@ -112,6 +121,7 @@ static void expect(struct sim_cluster *c, enum history_kind kind, uint8_t key, u
         while (o && !o->over && !c->world.failed)
             sim_run_for(c, SIM_MS);
         if (!o || o->op.outcome == SHERD_OK || o->op.outcome == SHERD_NOT_FOUND) return;
+        sim_run_for(c, AGAIN_US); /* else quick refusals would fill the history, and end the test */
     } while (!c->world.failed && o->op.outcome != SHERD_LOST && c->world.now_us < until_us);
     sim_fail(&c->world, "without a host, key %u: call %d ends with %s", key, kind,
              sherd_outcome_name(o->op.outcome));
@@ -165,6 +175,8 @@ static bool is_any_absent_awaited(const struct sim_cluster *c, const struct host
 static void bring_back(struct sim_cluster *c)
 {
     memset(c->network.cut_until_us, 0, sizeof(c->network.cut_until_us));
+    for (uint8_t i = 0; i < c->nodes; i++)
+        c->node[i].full_until_us = 0;
     sim_faults_return(c);
 }
 
@@ -198,7 +210,7 @@ static bool restart_in_turn(struct sim_cluster *c, const struct sherd_map *map, 
     c->counts->further++;
     sim_faults_take_away(c, draw_nodes(c, 1, h.nodes), true);
     if (sim_below(&c->world, 2) == 0) sim_faults_bring_back(c, c->away & ~h.nodes);
-    sim_run_for(c, sim_below(&c->world, CALL_US));
+    sim_run_for(c, sim_below(&c->world, 16) == 0 ? OVERDUE_US : sim_below(&c->world, CALL_US));
     return true;
 }
 

@@ -91,6 +91,7 @@ void sim_markers_note_revival(const struct sim_op *o, int64_t value)
 
     c->counts->revived++;
     if (call) call->value = value;
-    if (sherd_ballot_compare(decided, o->op.version) > 0 && sherd_ballot_compare(decided, o->op.chosen) < 0)
+    if (sherd_ballot_compare(decided, o->op.version) > 0 &&
+        sherd_ballot_compare(decided, o->op.chosen) < 0)
         sim_fail(&c->world, "key %u: a value comes back that had been replaced", o->key);
 }

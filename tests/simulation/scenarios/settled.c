@@ -61,7 +61,9 @@ bool sim_is_key_settled(const struct sim_cluster *c, uint8_t key, bool may_lack,
         bool is_empty = e && sherd_meta_is_empty(&e->meta, wall_ms);
 
         *why = "an entry is undecided";
-        if (r->count > 1 + (e && sherd_meta_is_remnant(&r->entries[0].meta, &e->meta)) || (e && !e->committed)) return false;
+        if (r->count > 1 + (e && sherd_meta_is_remnant(&r->entries[0].meta, &e->meta)) ||
+            (e && !e->committed))
+            return false;
         if (e && sherd_meta_is_absent(&e->meta, wall_ms))
             e = NULL; /* others may have forgotten it */
         if (rest == p->voters) first = e;

@@ -163,7 +163,8 @@ static int take_piece(struct check *c, struct sherd_bytes key, struct sherd_byte
 
 static bool is_format_known(const struct check *c)
 {
-    return c->format == SHERD_LMDB_FORMAT_OLDEST || c->format == SHERD_LMDB_FORMAT_LENIENT || c->format == SHERD_LMDB_FORMAT;
+    return c->format == SHERD_LMDB_FORMAT_OLDEST || c->format == SHERD_LMDB_FORMAT_LENIENT ||
+           c->format == SHERD_LMDB_FORMAT;
 }
 
 static void take_state(struct check *c, struct sherd_bytes_reader *in)

@@ -37,7 +37,7 @@
 enum {
     SHERD_LMDB_FORMAT = 7,
     SHERD_LMDB_FORMAT_LENIENT = 6, /* its entries lack the flag STRICT, and need no conversion */
-    SHERD_LMDB_FORMAT_OLDEST = 4, /* has no segments; it is upgraded when it is opened */
+    SHERD_LMDB_FORMAT_OLDEST = 4,  /* has no segments; it is upgraded when it is opened */
     SHERD_LMDB_NOTE_KEY_BYTES_MAX = 4,
     SHERD_LMDB_PART_KEY_BYTES = 3,
     SHERD_LMDB_PIECE_BYTES = 2000,

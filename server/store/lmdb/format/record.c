@@ -238,7 +238,8 @@ static uint8_t flags_of(const struct sherd_entry *e, uint64_t shard_id)
     return (uint8_t)((e->committed ? COMMITTED : 0) | (e->shown ? SHOWN : 0) |
                      (e->has_shard ? HAS_SHARD : 0) | (shard_id != 0 ? ELSEWHERE : 0) |
                      (versioned ? HAS_VERSION : 0) | (e->meta.expires_ms != 0 ? EXPIRES : 0) |
-                     (sherd_meta_is_extended(&meta) ? EXTENDED : 0) | (e->meta.flags & SHERD_META_LENIENT ? 0 : STRICT));
+                     (sherd_meta_is_extended(&meta) ? EXTENDED : 0) |
+                     (e->meta.flags & SHERD_META_LENIENT ? 0 : STRICT));
 }
 
 static size_t entry_bytes(const struct sherd_entry *e, uint64_t shard_id)

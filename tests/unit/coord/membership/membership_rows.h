@@ -12,6 +12,7 @@
  *   D      nodes have disks, and retain shards         M      it is in the memory tier
  *   zN     node N holds ballots from the future         V      needed_after_ms is 0
  *   pN qN  node N is under pressure on disk, in memory; or no longer      N5     min_shards is 5
+ *   yN     node N has offered the shards that it retains
  *   =...   what partition 0 looks like: one letter a node (V voter, L learner, . neither, ? what it
  *          held is gone), then how many epochs are open, then "lost"
  * Nodes that are not silent send heartbeats before each step. A script begins with a cluster that
@@ -96,6 +97,8 @@ static struct row {
      "D P S x4x5 +600000 ! c0c1c2c3 P S w3 P =VVV?..1lost S b4b5 P =VVV?LL1lost S - r4r5 P =VVVLVV2"},
     {"... after a while, if another node may yet return", 4, 2, 6, 1,
      "D P S x4x5 +600000 ! c0c1c2c3 P S w3 P S b4 P S r4 - +30000 P =VVVLV.2"},
+    {"who retains shards is a spare only after its offer", 2, 1, 4, 1,
+     "D P S x1 +600000 ! r3 ! c0c2c3 P S =V.VV1 x2 +600000 ! =V..V2 b1 S - y1 P =VL.V3"},
     {"ballots from the future get a new epoch", 4, 2, 6, 1, "+500 z2 ! =VVVVVV2 +500 -"},
     {"a cache that can be written waits for a node", 4, 2, 6, 1,
      "C x4 +29000 - =VVVVVV1 +1000 P =VVVV.V2"},

@@ -346,7 +346,9 @@ static void renew_leases(struct world *w)
 
         if (!n->held) continue;
         for (uint16_t peer = 0; peer < w->code->nodes; peer++)
-            sherd_read_lease_note(&n->lease, n->held->map, n->view.version, (struct sherd_vouching){peer, w->nodes[peer].view.incarnation, w->nodes[peer].view.version, w->now_ms});
+            sherd_read_lease_note(&n->lease, n->held->map, n->view.version,
+                                  (struct sherd_vouching){peer, w->nodes[peer].view.incarnation,
+                                                          w->nodes[peer].view.version, w->now_ms});
         n->view.is_isolated = w->now_ms >= sherd_read_lease_until_ms(&n->lease, n->held->map, id);
     }
 }
@@ -354,7 +356,8 @@ static void renew_leases(struct world *w)
 /* ---- what must hold ---- */
 
 /* Voters of the partition, as it is in `x`, whose nodes answer for it. */
-static uint8_t answering(const struct world *w, const struct published *x, uint16_t partition, bool reads)
+static uint8_t answering(const struct world *w, const struct published *x, uint16_t partition,
+                         bool reads)
 {
     const struct sherd_partition *p = sherd_map_partition(x->map, partition);
     uint8_t count = 0;

@@ -263,7 +263,7 @@ static const char *check_look(const struct world *w, const char *at)
 static const char *run_verb(struct world *w, const char *at)
 {
     char verb = *at++;
-    uint16_t id = (uint16_t)(strchr("wxbguosrecflhzpq", verb) ? *at++ - '0' : 0);
+    uint16_t id = (uint16_t)(strchr("wxbguosrecflhzpqy", verb) ? *at++ - '0' : 0);
     struct node *n = &w->nodes[id];
     uint64_t ms = 0;
 
@@ -290,6 +290,7 @@ static const char *run_verb(struct world *w, const char *at)
     case 'f': at = set_bits(n->forgotten, at); break;
     case 'l': w->lacking |= 1u << id; break;
     case 'h': w->lacking &= ~(1u << id); break;
+    case 'y': n->retained[0] |= SHERD_RETAINED_OFFERED; break;
     case 'z': at = set_bits(n->frozen, at); break;
     case 'D': w->has_disks = true; break;
     case 'M': w->map->namespaces.list[0].tier = SHERD_TIER_MEMORY; break;

@@ -220,22 +220,23 @@ static void a_loss_ends_only_if_it_is_known_what_is_lost(void **state)
 static void an_audit_passes_what_can_be_read_afterwards(void **state)
 {
     static const struct row audits[] = {
-        {"k hold it",                          4, "",              "5c 5c 5c 5c . .",               "passes"      },
-        {"one missed it",                      4, "",              "5c 5c 5c 3c . .",               "fails"       },
-        {"... and its COMMIT is to come", 4, "", "3c,5l 3c,5l 3c,5l 3c . .", "fails"},
-        {"a member lacks it", 4, "", "3c,5 3c,5 3c,5 3c . .", "passes"},
-        {"two hold a dense one", 4, "", ". . 5dc 5dc 3c 3c", "passes"},
-        {"too few have it to be acknowledged", 4, "",              "3c,5 3c,5 3c 3c . .",           "passes"      },
-        {"what may be aborted hides nothing",  4, "",              "3c,5 3c,5 3c,5 5 . .",          "passes later"},
-        {"... nor what is undecided below",    4, "",              "3c,5l,7 3c,5l,7 3c,5l,7 3c,7 . .", "passes later"},
-        {"a shard is broken",                  4, "",              "5c 5c 5c 5cx . .",              "fails"       },
-        {"one missed a delete",                4, "",              "5tc 5tc 5tc 3c . .",            "passes"      },
-        {"a learner is to stay",               4, "vvvvvl vvvvvn", "5c 5c 5c . . 5c",               "passes"      },
-        {"a transaction, either way",          4, "",              "3c,5p 3c,5p 3c,5p 3c,5p . .",   "passes"      },
-        {"... of a new key",                   4, "",              "5p 5p 5p 5p . .",               "passes"      },
-        {"... that deletes",                   4, "",              "3c,5tp 3c,5tp 3c,5tp 3c . .",   "passes"      },
-        {"... not if it commits",              4, "",              "3c,5pl 3c,5pl 3c,5pl 3c . .", "fails"},
-        {"... not if it aborts",               4, "",              "3c,5p 3c,5p 3c,5p 5p . .",      "fails"       },
+        {"k hold it",                          4, "",              "5c 5c 5c 5c . .",                  "passes"      },
+        {"one missed it",                      4, "",              "5c 5c 5c 3c . .",                  "fails"       },
+        {"... and its COMMIT is to come",      4, "",              "3c,5l 3c,5l 3c,5l 3c . .",         "fails"       },
+        {"a member lacks it",                  4, "",              "3c,5 3c,5 3c,5 3c . .",            "passes"      },
+        {"two hold a dense one",               4, "",              ". . 5dc 5dc 3c 3c",                "passes"      },
+        {"too few have it to be acknowledged", 4, "",              "3c,5 3c,5 3c 3c . .",              "passes"      },
+        {"what may be aborted hides nothing",  4, "",              "3c,5 3c,5 3c,5 5 . .",             "passes later"},
+        {"... nor what is undecided below",    4, "",              "3c,5l,7 3c,5l,7 3c,5l,7 3c,7 . .",
+         "passes later"                                                                                              },
+        {"a shard is broken",                  4, "",              "5c 5c 5c 5cx . .",                 "fails"       },
+        {"one missed a delete",                4, "",              "5tc 5tc 5tc 3c . .",               "passes"      },
+        {"a learner is to stay",               4, "vvvvvl vvvvvn", "5c 5c 5c . . 5c",                  "passes"      },
+        {"a transaction, either way",          4, "",              "3c,5p 3c,5p 3c,5p 3c,5p . .",      "passes"      },
+        {"... of a new key",                   4, "",              "5p 5p 5p 5p . .",                  "passes"      },
+        {"... that deletes",                   4, "",              "3c,5tp 3c,5tp 3c,5tp 3c . .",      "passes"      },
+        {"... not if it commits",              4, "",              "3c,5pl 3c,5pl 3c,5pl 3c . .",      "fails"       },
+        {"... not if it aborts",               4, "",              "3c,5p 3c,5p 3c,5p 5p . .",         "fails"       },
     };
 
     (void)state;
@@ -256,12 +257,12 @@ static void an_audit_passes_what_can_be_read_afterwards(void **state)
 static void a_lost_value_is_recovered_with_enough_of_its_shards(void **)
 {
     static const struct row returns[] = {
-        {"k remnants", 4, "", "5c,7mc 5c,7mc 5c,7mc 5c . .", "recovered"},
-        {"one too few", 4, "", "5c,7mc 5c,7mc 5c,7mc 7mc . .", "lost"},
-        {"one is broken", 4, "", "5c,7mc 5c,7mc 5c,7mc 5cx . .", "lost"},
-        {"of a dense value", 4, "", "5dc,7mc 5dc 7mc 7mc . .", "recovered"},
-        {"of another value", 4, "", "3c,7mc 3c,7mc 3c,7mc 3c . .", "lost"},
-        {"below a new value", 4, "", "5c,7c 5c,7c 5c,7c 5c,7c . .", "lost"},
+        {"k remnants",        4, "", "5c,7mc 5c,7mc 5c,7mc 5c . .",  "recovered"},
+        {"one too few",       4, "", "5c,7mc 5c,7mc 5c,7mc 7mc . .", "lost"     },
+        {"one is broken",     4, "", "5c,7mc 5c,7mc 5c,7mc 5cx . .", "lost"     },
+        {"of a dense value",  4, "", "5dc,7mc 5dc 7mc 7mc . .",      "recovered"},
+        {"of another value",  4, "", "3c,7mc 3c,7mc 3c,7mc 3c . .",  "lost"     },
+        {"below a new value", 4, "", "5c,7c 5c,7c 5c,7c 5c,7c . .",  "lost"     },
     };
 
     for (const struct row *row = returns; row < returns + LEN(returns); row++) {

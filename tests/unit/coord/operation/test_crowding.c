@@ -290,7 +290,7 @@ static void come_to_rest(void)
 {
     w.weather = calm;
     if (!call(SHERD_GOAL_GET)) fail_msg("seed %u: after the calm it cannot be read", w.seed);
-    
+
     bool is_repaired = call(SHERD_GOAL_REPAIR);
 
     /* If it took whole copies to clear the records, the next repair recodes them. */

@@ -148,8 +148,8 @@ static void run_row(void **state)
     const struct row *row = *state;
     uint32_t holders = sherd_slots_below(row->n), learners = learners_of(row);
     struct sherd_partition partition = {.k = row->k,
- .m = (uint8_t)(row->n - row->k),
- .epoch = 1,
+                                        .m = (uint8_t)(row->n - row->k),
+                                        .epoch = 1,
                                         .voters = holders & ~learners,
                                         .learners = learners,
                                         .open_count = 1};

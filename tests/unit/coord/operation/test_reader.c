@@ -200,8 +200,11 @@ static const char *verdict(void)
 
 static void start(const struct row *row, uint32_t hedge_us)
 {
-    partition = (struct sherd_partition){
-        .k = row->k, .m = (uint8_t)(row->n - row->k), .epoch = 1, .voters = sherd_slots_below(row->n), .open_count = 1};
+    partition = (struct sherd_partition){.k = row->k,
+                                         .m = (uint8_t)(row->n - row->k),
+                                         .epoch = 1,
+                                         .voters = sherd_slots_below(row->n),
+                                         .open_count = 1};
     partition.open[0] = (struct sherd_epoch){.epoch = 1, .voters = partition.voters};
     env = (struct sherd_env){.reachable = row->reachable,
                              .slow = row->flags >> 8 & 255,

@@ -153,23 +153,6 @@ static void expect_of_try(struct sherd_transaction *t, bool is_hurried, const ch
     assert_int_equal(t->failed_index, failed_index);
 }
 
-static void after_damage_what_was_read_is_promised_first(void **state)
-{
-    struct sherd_transaction t = {.keys = keys, .count = 2};
-    struct sherd_transaction_task task;
-
-    (void)state;
-    keys[0] = key_of('w');
-    keys[1] = key_of('b');
-    expect_of_try(&t, false, "DO", SHERD_DAMAGED, 0);
-    expect_of_try(&t, false, "CO", SHERD_CONFLICT, 0); /* the link is no better for that */
-    begin(&t, ID, &clean, false);
-    for (uint16_t i = 0; i < t.count; i++) {
-        assert_true(sherd_transaction_get_task(&t, i, &task));
-        assert_int_equal(task.promises_first, keys[i].reads);
-    }
-}
-
 static void a_hurried_try_says_nothing_of_the_nodes(void **state)
 {
     struct sherd_transaction t = {.keys = keys, .count = 2};
@@ -330,7 +313,6 @@ int main(void)
         cmocka_unit_test(a_second_try_reads_again),
         cmocka_unit_test(what_was_read_is_known_again),
         cmocka_unit_test(what_was_read_is_looked_at_by_somebody),
-        cmocka_unit_test(after_damage_what_was_read_is_promised_first),
         cmocka_unit_test(a_hurried_try_says_nothing_of_the_nodes),
     };
     struct CMUnitTest tests[LEN(rows) + LEN(others)] = {0};

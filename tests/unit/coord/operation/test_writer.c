@@ -212,7 +212,10 @@ static uint8_t refusals_until_dead(struct sherd_meta meta)
  * meets one of q members that lack it. A LENIENT write outlives that. */
 static void what_has_no_bytes_is_dead_when_q_members_lack_it(void **)
 {
-    static const struct sherd_meta metas[] = {{.flags = SHERD_META_TOMBSTONE}, {.size = 8, .expires_ms = 5000}};
+    static const struct sherd_meta metas[] = {
+        {.flags = SHERD_META_TOMBSTONE},
+        {.size = 8, .expires_ms = 5000}
+    };
 
     for (size_t i = 0; i < LEN(metas); i++) {
         struct sherd_meta meta = metas[i];

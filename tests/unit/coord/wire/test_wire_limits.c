@@ -90,7 +90,7 @@ static struct limit {
     {"body beyond the frame",    SHERD_HEARTBEAT, R + 3,  4, 1,                          BAD },
     {"huge body",                SHERD_HEARTBEAT, R + 3,  4, UINT32_MAX,                 BAD },
     {"more entries than bytes",  SHERD_STATE,     R + 4,  1, 2 * 2,                      BAD },
- /* A number of a group is twice its value, as long as that is below 64. */
+    /* A number of a group is twice its value, as long as that is below 64. */
     {"form of a value 2",        SHERD_PREPARE,   R + 10, 1, 2 * 2,                      GOOD},
     {"form of a value 6",        SHERD_PREPARE,   R + 10, 1, 2 * 6,                      BAD },
     {"shard beyond the frame",   SHERD_PREPARE,   R + 11, 1, 2 * 4,                      BAD },

@@ -352,7 +352,7 @@ static void a_shard_is_rebuilt_from_parity_alone(void **state)
     }
     w->tools.scratch = scratch;
     assert_int_equal(start(w, SHERD_PASS_REBUILD), 0);
-    
+
     struct sherd_ecc *own = w->tools.codes.list[2][1];
 
     w->tools.codes.list[2][1] = ecc;

@@ -496,7 +496,9 @@ static uint32_t stored_format(struct lmdb_fixture *f)
     return sherd_bytes_take_u32(&in);
 }
 
-static const struct sherd_store_key some_key = {3, 77, {"key", 3}};
+static const struct sherd_store_key some_key = {
+    3, 77, {"key", 3}
+};
 
 /* Appends a committed entry under some_key, and syncs. */
 static void append_entry(struct sherd_store *s, struct sherd_meta meta)
