@@ -12,7 +12,7 @@
 #   LABELS   `tsan` and `release` make it run in those builds too.
 #   LONG     Only `run.sh --long` runs it. It must not be the only test of a promise.
 #   PLAIN    run.sh runs it in the build `plain`, without sanitizers, which is quicker and has a
-#            true use of memory. Under a sanitizer it is LONG.
+#            true use of memory. `run.sh --sanitized` runs it under them.
 #   TIMEOUT  in seconds, 180 by default
 #   SECONDS  about how long it takes. Long tests start first.
 #   WAITS, BUSY, SERIAL  It needs a quarter of a core, a whole core, or the machine to itself.
@@ -59,11 +59,13 @@ function(sherd_add_command test)
   endif()
   set(configurations "")
   set(group default)
-  if(arg_LONG OR (arg_PLAIN AND SHERD_SANITIZE))
-    set(configurations CONFIGURATIONS long)
+  if(arg_LONG)
     set(group long)
   elseif(arg_PLAIN)
     set(group plain)
+  endif()
+  if(arg_LONG OR (arg_PLAIN AND SHERD_SANITIZE))
+    set(configurations CONFIGURATIONS long)
   endif()
   string(REGEX MATCH "^[a-z]+" label ${test})
   add_test(NAME ${test} ${configurations} COMMAND ${arg_COMMAND} ${arg_ARGS}

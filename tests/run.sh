@@ -10,6 +10,8 @@
 #   tests/run.sh --long PART...
 #                           Only these parts of it: default, dev, release, simulation, tsan, clang,
 #                           fuzz, model, chaos, coverage, mutants.
+#   tests/run.sh --sanitized
+#                           The tests of the build `plain`, under the sanitizers instead.
 #   tests/run.sh --mutants  Only the mutants: shows that the tests find each planted bug.
 #
 # A stage that fails does not stop the next. The last line is `N passed, N failed`; it counts each
@@ -77,8 +79,10 @@ run_default() {
     stage "build plain" build plain && run_tests plain
 }
 
+run_sanitized() { stage "build dev" build dev && run_tests dev -C long -L '^plain$'; }
+
 long_default() { run_default; }
-long_dev() { stage "build dev" build dev && run_tests dev -C long -L '^long$'; }
+long_dev() { stage "build dev" build dev && run_tests dev -C long -L '^long$' -LE '^release$'; }
 long_release() {
     stage "build release" build release --target release_tests &&
         run_tests release -C long -L '^(lint|release)$' -LE '^plain$'
@@ -110,6 +114,7 @@ case $* in
     done
     run=run_long parts=$*
     ;;
+--sanitized) run=run_sanitized ;;
 --mutants) run=run_mutants ;;
 --help | -h) exec sed -n '2,/^[^#]/s/^# \{0,1\}//p' tests/run.sh ;;
 *) die "unknown option '$*'" ;;

@@ -899,7 +899,7 @@ static void dismiss(const struct sherd_succession_env *env, uint16_t index,
     const struct sherd_partition *p = &env->m->map->partitions[index];
     uint32_t voters = out->voters & sherd_partition_code_slots(p);
 
-    out->epoch = out->clean = !env->is_stuck && can_be_live(env, p, voters);
+    out->epoch = out->clean = voters != 0 && !env->is_stuck && can_be_live(env, p, voters);
     if (!out->clean) return;
     out->voters = voters;
     out->learners = 0;

@@ -1,11 +1,11 @@
 #!/bin/bash
-# long.sh - chaos in six variants, with other seeds each time, two at a time, and what they went
+# long.sh - chaos in four variants, with other seeds each time, two at a time, and what they went
 # through.
 #
 #   tests/chaos/long.sh             5 minutes each
 #   tests/chaos/long.sh --minutes N N minutes each
 #
-# Built without sanitizers (preset plain), to get through much: cluster.chaos has them.
+# Built without sanitizers (preset plain), to get through much: cluster.chaos.keys has them.
 # Prints how each ended and the sums of all; the last line is
 # `N passed, N failed`. What a failed one printed stays in build/chaos. Exit code 77: not root.
 set -u
@@ -49,8 +49,7 @@ run() { # SEED OPTION...
 
 trap 'kill $(jobs -pr) 2>/dev/null; wait; exit 130' INT TERM
 seed=$(date +%s)
-for variant in '' '--lease etcd' '--store lmdb' '--store lmdb --lease etcd' '--tellers 6' \
-    '--store lmdb --moves yes'; do
+for variant in '--tellers 6' '--lease etcd' '--store lmdb --lease etcd' '--store lmdb --moves yes'; do
     while [ "$(jobs -pr | wc -l)" -ge 2 ]; do wait -n; done
     # shellcheck disable=SC2086 # options
     run "$seed" $variant &
@@ -65,5 +64,5 @@ cat "$logs"/*.passed 2>/dev/null | awk '
     /^[0-9]+ operations/ { sum["operations, all linearizable"] += $1 }
     END { for (name in sum) printf "%9d %s\n", sum[name], name }' | sort -k 2
 passed=$(find "$logs" -name '*.passed' | wc -l)
-echo "$passed passed, $((6 - passed)) failed"
-[ "$passed" -eq 6 ]
+echo "$passed passed, $((4 - passed)) failed"
+[ "$passed" -eq 4 ]

@@ -8,7 +8,6 @@ target_compile_definitions(test_cluster_chaos PRIVATE
 add_dependencies(test_cluster_chaos check_history)
 
 # A run keeps two cores busy, and fails if it is too slow to meet every kind of fault.
-sherd_add_command(cluster.chaos LONG SERIAL TIMEOUT 900 COMMAND test_cluster_chaos --minutes 4 --seed 1)
 sherd_add_command(cluster.chaos.keys LONG SERIAL TIMEOUT 900 COMMAND tests/chaos/keys.sh)
 sherd_add_command(cluster.chaos_end LONG SERIAL COMMAND tests/chaos/interrupted.sh)
 

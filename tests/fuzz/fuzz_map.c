@@ -20,7 +20,7 @@ enum {
 
 static uint32_t slots_of(const struct sherd_partition *p)
 {
-    return sherd_slots_below(sherd_partition_slots(p));
+    return sherd_slots_below(sherd_code_width(p->k, p->m));
 }
 
 static void check_text(const char *text, size_t size_max)

@@ -1,2 +1,2 @@
 # A backup of a whole cluster.
-sherd_add_script(cluster backup_cluster SECONDS 25)
+sherd_add_script(cluster backup_cluster PLAIN SECONDS 25)

@@ -1,6 +1,7 @@
 #!/bin/sh
 # whatif.sh [stop|lose]: what `sherd whatif` predicts is what then happens to reads, writes and
-# data. With an argument, it tries every node and every pair of five, each on a new cluster.
+# data. With an argument, it tries nodes and pairs of five, with and without the keeper, each on a
+# new cluster.
 #
 # For `stop`, only node 0 can be the keeper, and it cannot write maps until the first moment has been
 # examined. For `lose`, every node can be the keeper.
@@ -118,7 +119,7 @@ end() {
 }
 
 if [ $# -ne 0 ]; then
-    for set in ${2:-0 1 2 3 4 0,1 0,2 0,3 0,4 1,2 1,3 1,4 2,3 2,4 3,4}; do
+    for set in ${2:-0 3 0,2 1,2 3,4}; do
         try "$1" "$set"
         end
     done

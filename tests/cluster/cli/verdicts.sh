@@ -32,6 +32,6 @@ expect 0 sherd cluster kill 0 --dir "$cluster"
 expect 0 sherd cluster start 3 --dir "$cluster"
 status_says 'node 3 has 256 partitions whose rebuild has not begun'
 expect 124 timeout 15 "$sherd" recover 3 --watch
-says "node 3 waits; 'sherd status' says why"
+file_says "$err" "node 3 waits; 'sherd status' says why" 1
 expect 0 sherd cluster start 0 --dir "$cluster"
 expect 0 timeout 60 "$sherd" recover 3 --watch

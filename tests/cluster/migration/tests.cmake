@@ -1,1 +1,1 @@
-sherd_add_script(cluster migrate SECONDS 20)
+sherd_add_script(cluster migrate PLAIN SECONDS 20)

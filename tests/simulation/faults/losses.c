@@ -8,11 +8,12 @@ bool sim_losses_is_intact(const struct sim_cluster *c, uint16_t partition,
                           const struct sherd_partition *p, const struct sherd_epoch *x,
                           uint8_t slot)
 {
+    if (p->incarnation[slot] != x->incarnation[slot]) return false;
+
     uint16_t node = p->node[slot]; /* after a move, not the one that voted in `x` */
     const struct sim_node *n = &c->node[node];
     const struct sherd_partition_state *state = &n->states[partition];
 
-    if (p->incarnation[slot] != x->incarnation[slot]) return false;
     if (!sherd_map_descends(c->keeper.file->map, n->all.term, n->all.version)) return false;
     if (n->all.version >= x->epoch)
         return sherd_partition_state_stored(state) == x->incarnation[slot];

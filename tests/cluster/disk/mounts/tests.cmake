@@ -1,1 +1,1 @@
-sherd_add_script(cluster mount_point WAITS SECONDS 12)
+sherd_add_script(cluster mount_point PLAIN WAITS SECONDS 12)

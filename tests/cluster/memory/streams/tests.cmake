@@ -1,1 +1,1 @@
-sherd_add_script(cluster cache_streams SECONDS 15)
+sherd_add_script(cluster cache_streams PLAIN SECONDS 15)

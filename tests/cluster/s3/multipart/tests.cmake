@@ -1,3 +1,3 @@
-sherd_add_script(cluster s3_listing)
+sherd_add_script(cluster s3_listing PLAIN)
 sherd_add_script(cluster s3_multipart)
-sherd_add_script(cluster s3_upload_space WAITS TIMEOUT 300)
+sherd_add_script(cluster s3_upload_space PLAIN WAITS TIMEOUT 300)

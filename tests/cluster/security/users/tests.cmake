@@ -1,1 +1,1 @@
-sherd_add_script(cluster user_commands SECONDS 12 WAITS)
+sherd_add_script(cluster user_commands PLAIN SECONDS 12 WAITS)

@@ -129,7 +129,7 @@ static void same_map(const struct sherd_map *a, const struct sherd_map *b)
 static void valid_epoch(const struct sherd_epoch *e, const struct sherd_partition *p,
                         const struct sherd_map *map)
 {
-    assert_int_equal(e->voters & ~sherd_slots_below(sherd_partition_slots(p)), 0);
+    assert_int_equal(e->voters & ~sherd_slots_below(sherd_code_width(p->k, p->m)), 0);
     assert_true(sherd_slots_count(e->voters) >= p->k);
     for (uint8_t slot = 0; slot < slots_max; slot++)
         assert_true(sherd_slots_has(e->voters, slot) ? e->node[slot] < map->node_count
@@ -140,7 +140,7 @@ static struct sherd_partition cleared;
 
 static void valid_partition(const struct sherd_partition *p, const struct sherd_map *map)
 {
-    uint32_t slots = sherd_slots_below(sherd_partition_slots(p));
+    uint32_t slots = sherd_slots_below(sherd_code_width(p->k, p->m));
 
     if (p->k == 0) { /* of a namespace that was dropped */
         assert_memory_equal(p, &cleared, sizeof(*p));
