@@ -67,6 +67,7 @@ keeper = json.load(sys.stdin)["keeper"]
 if 2 * sum(node["state"] == "up" for node in keeper["nodes"]) > len(keeper["nodes"]):
     print(keeper["node"])' 2>/dev/null) && [ -n "$keeper" ] && [ "$keeper" != "$1" ]; do
         [ "$(date +%s)" -lt $deadline ] || fail "no new keeper: $(tail -n 5 "$work/$name"-*.log)"
+        sleep 0.2
     done
 }
 

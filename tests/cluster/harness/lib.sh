@@ -172,6 +172,7 @@ until_it_prints() {
     deadline=$(($(date +%s) + 60))
     until expect 0 "$@" && grep -qF -- "$text" "$out"; do
         [ "$(date +%s)" -lt $deadline ] || fail "'$text' is never printed: $(head -c 300 "$out")"
+        sleep 0.2
     done
 }
 
@@ -196,6 +197,7 @@ status_says() {
     deadline=$(($(date +%s) + 60))
     until sherd status --timeout 300 "$@" 2>&1 | tee "$out" | grep -- "$pattern" >/dev/null; do
         [ "$(date +%s)" -lt $deadline ] || fail "status does not say '$pattern': $(cat "$out")"
+        sleep 0.2
     done
 }
 
@@ -258,6 +260,7 @@ accept_loss_until() {
     until sherd status --timeout 300 --json | grep -- "$1" >/dev/null; do
         [ "$(date +%s)" -lt $deadline ] || fail "the loss is not accepted"
         sherd recover --accept-loss >>"$work/accepted"
+        sleep 0.2
     done
 }
 

@@ -86,7 +86,7 @@ def until(condition, seconds=90):
     deadline = time.monotonic() + seconds
     while not condition():
         assert time.monotonic() < deadline, "the condition never holds"
-        time.sleep(0.05)
+        time.sleep(0.2)
 
 
 def create(ns, mode, *options):
