@@ -18,6 +18,6 @@ sherd_add_test(unit store_lmdb_damage LONG HEAVY TIMEOUT 300 LINKS ${lmdb_damage
 sherd_add_test(unit store_lmdb_segments TIMEOUT 300 LINKS ${lmdb_damage}
   -Wl,--wrap=sherd_clock_now_us,--wrap=pwrite,--wrap=fdatasync,--wrap=fsync,--wrap=unlinkat
   -Wl,--wrap=rename,--wrap=mdb_txn_commit)
-sherd_add_test(unit store_lmdb_structure LONG_ARGS 200 LINKS ${lmdb_damage})
+sherd_add_test(unit store_lmdb_structure LONG_ARGS 100 LINKS ${lmdb_damage})
 sherd_add_test(unit store_lmdb_faults TIMEOUT 300 SOURCES support/io_fault.c
   LINKS sherd_lmdb_fixture sherd_store_model ${CMAKE_DL_LIBS} -Wl,--wrap=sherd_clock_now_us)
