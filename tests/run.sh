@@ -75,7 +75,7 @@ run_mutants() {
 }
 
 run_default() {
-    stage "build dev" build dev && run_tests dev -j $((3 * jobs)) # lint.tidy fills any gaps
+    stage "build dev" build dev && run_tests dev
     stage "build plain" build plain && run_tests plain
 }
 

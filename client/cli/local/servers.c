@@ -245,6 +245,19 @@ static bool is_ready(struct cli_session *s, unsigned node, bool live)
     return answers;
 }
 
+/* A removed node ends by itself. The others may be too busy starting to say so at once. */
+static bool turns_out_removed(const struct cli_servers *servers, unsigned node)
+{
+    constexpr int ASKS_MAX = 5;
+
+    for (int asks = 0; asks < ASKS_MAX; asks++) {
+        cli_servers_note_removals(servers);
+        if (!cli_servers_has(servers, node)) return true;
+        cli_sleep_ms(PAUSE_MS);
+    }
+    return false;
+}
+
 int cli_servers_await(const struct cli *cli, const struct cli_servers *servers, unsigned first,
                       unsigned last, bool live)
 {
@@ -265,8 +278,7 @@ int cli_servers_await(const struct cli *cli, const struct cli_servers *servers, 
         }
 
         unsigned dead = find_dead(servers, node, last);
-        if (dead <= last) cli_servers_note_removals(servers); /* a removed one ends by itself */
-        if (dead <= last && cli_servers_has(servers, dead))
+        if (dead <= last && !turns_out_removed(servers, dead))
             code = cli_local_report_end(cli, s.place.dir, dead);
         else if (cli_now_ms() - began_ms > limit_ms)
             code = not_ready(cli, &s.place, node, limit_ms);
