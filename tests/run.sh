@@ -4,7 +4,7 @@
 #   tests/run.sh            What every change must pass, in under 20 minutes on two cores: lint, a
 #                           short simulation, and a test of every promise. Most run under the address
 #                           and undefined sanitizers, and the rest in the build `plain`.
-#   tests/run.sh --long     Everything (budget: two hours): also the full-size tests, the release,
+#   tests/run.sh --long     The same (budget: two hours), and the full-size tests, the release,
 #                           thread sanitizer and clang builds, fuzzing, the model, chaos, coverage
 #                           and the mutants.
 #   tests/run.sh --long PART...
