@@ -39,6 +39,7 @@ struct gateway_connection {
     uint64_t progress_ms;
     int queued; /* bytes in the kernel, when the socket was last found blocked */
     bool is_paused, is_blocked, is_incomplete, has_eof, is_ending, is_lingering, is_dirty;
+    bool is_left_noted;
     LIST_ENTRY(gateway_connection) link;
     TAILQ_ENTRY(gateway_connection) dirty_link;
     alignas(max_align_t) char session[];
@@ -120,7 +121,8 @@ static size_t unsent(const struct gateway_connection *c) { return c->output.size
 
 static void note_leaving(struct gateway_connection *c)
 {
-    if (c->sender.has_left) return;
+    if (c->is_left_noted) return; /* the sender may have found out by itself */
+    c->is_left_noted = true;
     gateway_sender_leave(&c->sender);
     if (c->reply_count != 0) gateway_jobs_review(c->thread->jobs);
 }

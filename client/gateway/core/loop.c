@@ -10,7 +10,7 @@
 
 #include "client/base/clock.h"
 
-enum { EVENTS_MAX = 256, DRAIN_TURN_MS = 10 };
+enum { EVENTS_MAX = 256, DRAIN_TURN_MS = 10, LOOKS_MAX = 3 };
 
 struct gateway_loop {
     struct gateway *gateway;
@@ -134,14 +134,11 @@ void gateway_loop_free(struct gateway_loop *loop)
 /* -1 is the latest. */
 static int sooner(int a_ms, int b_ms) { return (unsigned)a_ms < (unsigned)b_ms ? a_ms : b_ms; }
 
-static void turn(struct gateway_loop *loop, int timeout_ms)
+/* Returns whether what it has heard is still fresh. */
+static bool hear(struct gateway_loop *loop, int timeout_ms)
 {
-    struct gateway_task *task;
+    uint64_t began_ms = gateway_now_ms();
 
-    sherd_poll(loop->client, 0);
-    TAILQ_FOREACH(task, &loop->tasks, link)
-    timeout_ms = sooner(timeout_ms, task->turn(task));
-    timeout_ms = sooner(timeout_ms, sherd_next_timeout_ms(loop->client));
     if (loop->meter) gateway_meter_set_busy(loop->meter, 0);
     loop->event_count = epoll_wait(loop->epoll, loop->events, EVENTS_MAX, timeout_ms);
     if (loop->meter) gateway_meter_set_busy(loop->meter, gateway_now_ms());
@@ -151,6 +148,20 @@ static void turn(struct gateway_loop *loop, int timeout_ms)
         if (w && w->on_events) w->on_events(w, loop->events[i].events);
     }
     loop->event_count = 0;
+    return gateway_now_ms() <= began_ms + GATEWAY_FRESH_MS;
+}
+
+static void turn(struct gateway_loop *loop, int timeout_ms)
+{
+    struct gateway_task *task;
+
+    sherd_poll(loop->client, 0);
+    TAILQ_FOREACH(task, &loop->tasks, link)
+    timeout_ms = sooner(timeout_ms, task->turn(task));
+    timeout_ms = sooner(timeout_ms, sherd_next_timeout_ms(loop->client));
+    /* The next poll begins writes, so it must be known which of their clients have left. */
+    for (int looks = 1; !hear(loop, timeout_ms) && looks < LOOKS_MAX; looks++)
+        timeout_ms = 0;
 }
 
 static bool is_drained(struct gateway_loop *loop)

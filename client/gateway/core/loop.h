@@ -88,6 +88,9 @@ uint64_t gateway_loop_stamp_us(const struct gateway_loop *loop);
 /* The monotonic clock. Expiry goes by sherd_now_ms() instead. */
 uint64_t gateway_now_ms(void);
 
+/* For so long after a look at a socket, its client counts as still connected. */
+constexpr uint64_t GATEWAY_FRESH_MS = 5;
+
 /* The processor time that this thread has used. */
 uint64_t gateway_thread_time_us(void);
 

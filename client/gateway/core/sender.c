@@ -41,18 +41,29 @@ bool gateway_sender_check(struct gateway_sender *s)
     return s->has_left;
 }
 
+/* What the loop has heard of the socket may be old, because the process can be held up anywhere. */
+static bool note_presence(struct gateway_sender *s)
+{
+    uint64_t now_ms = gateway_now_ms();
+
+    if (now_ms > s->checked_ms + GATEWAY_FRESH_MS) {
+        s->checked_ms = now_ms;
+        gateway_sender_check(s);
+    }
+    if (!s->has_left) s->since_ms = now_ms;
+    return !s->has_left;
+}
+
 void gateway_sender_note_write(struct gateway_sender *s, uint64_t key_hash)
 {
-    if (!s->has_left)
-        s->since_ms = gateway_now_ms();
-    else if (s->written_count < WRITTEN_MAX)
+    if (!note_presence(s) && s->written_count < WRITTEN_MAX)
         s->written_count =
             tsearch(entry_of(key_hash), &s->written, compare) ? s->written_count + 1 : WRITTEN_MAX;
 }
 
 uint64_t gateway_sender_stamp(struct gateway_sender *s, uint64_t key_hash)
 {
-    if (!s->has_left) s->since_ms = gateway_now_ms();
+    if (note_presence(s)) return s->since_ms;
 
     bool is_own =
         s->written_count == WRITTEN_MAX || tfind(entry_of(key_hash), &s->written, compare);

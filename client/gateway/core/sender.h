@@ -15,8 +15,9 @@ struct gateway_sender {
     bool has_left;
 
     /* For sender.c. */
-    uint64_t since_ms; /* when it last sent bytes, or had a request read or a write ended */
-    void *written;     /* a tree with the hashes of the keys that it has written since leaving */
+    uint64_t since_ms;   /* when it last sent bytes, or had a request read or a write ended */
+    uint64_t checked_ms; /* when the socket was last asked */
+    void *written;       /* a tree with the hashes of the keys that it has written since leaving */
     size_t written_count;
 };
 

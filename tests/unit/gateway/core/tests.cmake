@@ -1,1 +1,2 @@
 sherd_add_test(unit gateway_meter LINKS sherd_gateway_core)
+sherd_add_test(unit gateway_sender LINKS sherd_gateway_core)
