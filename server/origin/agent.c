@@ -429,14 +429,16 @@ static void *run_finder(void *context)
     struct thread *t = context;
     struct sherd_agent *a = t->agent;
     struct sherd_finder finder = {.worker = &t->worker, .found = on_found, .context = a};
-    uint64_t ended_us = 0, took_us = 0, searched_version = 0;
+    uint64_t ended_us = 0, took_us = 0, took_before_us = 0, searched_version = 0;
 
     pthread_mutex_lock(&a->mutex);
     while (!atomic_load(&a->is_stopping)) {
         uint64_t now_us = sherd_clock_now_us(), version = a->map_version;
 
         finder.looks_everywhere = searched_version != version;
-        if (!is_search_due(a, finder.looks_everywhere, now_us - ended_us, took_us)) {
+        /* A large journal makes every search slow, and a busy moment only one. */
+        if (!is_search_due(a, finder.looks_everywhere, now_us - ended_us,
+                           MIN(took_us, took_before_us))) {
             wait_ms(a, &a->has_news, a->last_flush.began_us != 0 ? TICK_MS : SEARCH_PAUSE_MS / 10);
             continue;
         }
@@ -449,6 +451,7 @@ static void *run_finder(void *context)
         bool is_complete = sherd_finder_run(&finder);
 
         ended_us = sherd_clock_now_us();
+        took_before_us = took_us;
         /* One that has failed, or is a map's first, may have waited for nodes instead of working.
          */
         took_us = is_complete && !finder.looks_everywhere ? ended_us - now_us : 0;
