@@ -29,7 +29,8 @@ tests="$tests $demo redis-server memcached node-redis python3
     prometheus python3-yaml zsh man-db etcd-server etcd-client
     awscli python3-boto3 rclone s3cmd restic
     nginx-light python3-cffi python3-pip python3-setuptools python3-wheel python3-venv
-    chromium chromium-driver python3-selenium fonts-dejavu-core mosquitto mosquitto-clients"
+    chromium-headless-shell chromium-driver python3-selenium fonts-dejavu-core
+    mosquitto mosquitto-clients"
 long="spin"
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
 compare="$compare redis-tools libmemcached-tools wrk python3" # for bench/gateway.py

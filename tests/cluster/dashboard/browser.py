@@ -21,7 +21,7 @@ DESKTOP, PHONE = (1280, 900), (390, 844)
 
 # The browser resolves no name, so it can reach nothing but the gateway. Its sandbox needs
 # privileges that containers lack.
-SWITCHES = ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage",
+SWITCHES = ["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage",
             "--disable-background-networking", "--disable-component-update", "--no-proxy-server",
             "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--hide-scrollbars"]
 TRANSIENT = (exceptions.StaleElementReferenceException, exceptions.ElementNotInteractableException,
@@ -50,6 +50,7 @@ def password_of(name):
 def start_browser():
     os.environ.update(SE_OFFLINE="true", SE_AVOID_STATS="true")
     options = webdriver.ChromeOptions()
+    options.binary_location = shutil.which("chromium-headless-shell")
     for switch in SWITCHES:
         options.add_argument(switch)
     options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})

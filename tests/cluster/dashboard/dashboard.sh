@@ -5,8 +5,9 @@
 . tests/cluster/harness/lib.sh
 unset SHERD_GATEWAY
 
-if ! command -v chromedriver >/dev/null || ! /usr/bin/python3 -c 'import selenium' 2>/dev/null; then
-    echo "this needs chromium, chromium-driver and python3-selenium"
+if ! command -v chromedriver >/dev/null || ! command -v chromium-headless-shell >/dev/null ||
+    ! /usr/bin/python3 -c 'import selenium' 2>/dev/null; then
+    echo "this needs chromium-headless-shell, chromium-driver and python3-selenium"
     exit 77
 fi
 options=$(sed -n 's/^# cluster: //p' "tests/cluster/dashboard/$1.py")

@@ -6,7 +6,7 @@
 # shellcheck source=tests/cluster/gateway/gateway.sh
 . "$(dirname "$0")/gateway.sh"
 
-cluster_up
+cluster_up --nodes 3 --code 2+1
 
 echo '== mistakes in the options'
 expect 2 env -u SHERD_CONF "$gateway" --redis 127.0.0.1:0

@@ -14,11 +14,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 SHERD, CLUSTER, PART = sys.argv[1:]
 NOT_FOUND, REFUSED, UNCERTAIN, FAILED, LOST = 1, 3, 4, 5, 7
-values, gets, puts = {}, [], []
+values, gets, puts, failed_puts = {}, [], [], []
 headers = {}  # by key: those of the answer to a GET
 errors = {}  # by key: the status of the answer to a PUT, which then changes nothing
 held = {}  # by key: an event for which the next PUT waits, once it has its value
-is_open, is_down, is_slow = threading.Event(), threading.Event(), threading.Event()
+is_open, is_down = threading.Event(), threading.Event()
 pool = ThreadPoolExecutor(16)
 
 
@@ -49,11 +49,10 @@ class Origin(http.server.BaseHTTPRequestHandler):
         if is_down.is_set() or len(value) < int(self.headers["Content-Length"]):
             return self.answer(503)
         if self.path[1:] in errors:
+            failed_puts.append(self.path[1:])
             return self.answer(errors[self.path[1:]])
         if self.path[1:] in held:
             held.pop(self.path[1:]).wait(120)
-        if is_slow.is_set():
-            time.sleep(1)
         values[self.path[1:]] = value
         puts.append((self.path[1:], value))
         return self.answer(201)

@@ -3,12 +3,14 @@ import gzip
 import json
 import os
 import pathlib
+import statistics
 import subprocess
 import threading
+import time
 
-from rig import (CLUSTER, FAILED, LOST, NOT_FOUND, UNCERTAIN, counter, create, errors, gets,
-                 headers, held, is_down, is_slow, nodes, on, pool, puts, rot, run, run_part, sherd,
-                 until, values)
+from rig import (CLUSTER, FAILED, LOST, NOT_FOUND, UNCERTAIN, create, errors,
+                 failed_puts, gets, headers, held, is_down, nodes, on, pool, puts, rot, run,
+                 run_part, sherd, until, values)
 
 
 def status():
@@ -66,7 +68,7 @@ def late_write_loses(ns):
     for key in theirs, ours:
         errors[key] = 504
         on(ns, "set", key, "old", code=UNCERTAIN if ns == "through" else 0)
-    until(lambda: ns == "through" or counter("failing") >= 2)
+    until(lambda: {theirs, ours} <= set(failed_puts))
     if ns == "behind":  # before the old value's retry can succeed
         mset(ns, [theirs, ours], "new")
     del errors[theirs], errors[ours]
@@ -80,6 +82,13 @@ def late_write_loses(ns):
     assert values[theirs] == b"written by another program" and on(ns, "get", ours) == b"new"
 
 
+def seconds_to_origin(key):
+    on("behind", "set", key, "v")
+    began = time.monotonic()
+    until(lambda: key in values)
+    return time.monotonic() - began
+
+
 def stuck_writes_hold_up_no_others():
     refused = [f"refused{n}" for n in range(9)]
     failing = [f"failing{n}" for n in range(30)]
@@ -88,9 +97,7 @@ def stuck_writes_hold_up_no_others():
     mset("behind", refused + failing, "stuck")
     until(lambda: status()["origin_writes"] == {"failing": 30, "refused": 9, "lost": 0})
     # Behind the others, each would wait for several pauses of two seconds.
-    for n in range(12):
-        on("behind", "set", f"small{n}", "v")
-        until(lambda n=n: f"small{n}" in values, seconds=5)
+    assert statistics.median(seconds_to_origin(f"small{n}") for n in range(12)) < 2
 
     report = sherd("status", code=FAILED)
     assert b"refuses 9 acknowledged writes" in report and b"warning: 30 keys" in report, report
@@ -108,9 +115,12 @@ def stuck_writes_hold_up_no_others():
 
 
 def stop_flushes():
-    keys = [f"last{n}" for n in range(80)]
-    is_slow.set()
+    """The stop comes while the writes wait for their next attempt."""
+    keys = [f"last{n}" for n in range(12)]
+    errors.update(dict.fromkeys(keys, 429))
     mset("behind", keys, "v")
+    until(lambda: all(failed_puts.count(key) >= 2 for key in keys))
+    errors.clear()
     sherd("cluster", "down", "--dir", CLUSTER)
     assert set(keys) <= {key for key, _ in puts}
 

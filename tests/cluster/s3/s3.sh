@@ -69,7 +69,7 @@ s3_up() {
         export S3_ENDPOINT="$MINIO_ENDPOINT" S3_PORT="${MINIO_ENDPOINT##*:}"
         return
     fi
-    [ -n "$cluster" ] || cluster_up --store disk
+    [ -n "$cluster" ] || cluster_up --store disk --nodes 3 --code 2+1
     if [ "${CLUSTER-}" != "$cluster" ]; then
         s3_user tester --role admin
         export CLUSTER="$cluster" AWS_ACCESS_KEY_ID="$access_key" AWS_SECRET_ACCESS_KEY="$secret_key"

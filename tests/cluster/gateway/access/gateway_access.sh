@@ -9,7 +9,7 @@ if ! command -v memccat >/dev/null || ! /usr/bin/python3 -c 'import redis'; then
     exit 77
 fi
 
-cluster_up --secure
+cluster_up --secure --nodes 3 --code 2+1
 gateway_up --redis 127.0.0.1:0 --memcached 127.0.0.1:0 --threads 2
 
 tests=tests/cluster/gateway

@@ -282,13 +282,18 @@ class Revocations(Case):
 
 class Patterns(Case):
     def test_a_costly_pattern_is_refused(self):
-        link, pattern = self.start().connect("redis"), "*" + "[a]" * 160 + "b"
-        link.ask(command("HSET", "costly", "a" * MIB, "v"))
-        link.ask(command("MSET", *(w for n in range(100) for w in (f"{n}{'a' * 1000}", ""))))
+        link, pattern = self.start().connect("redis"), "*" + "[aaaaaaaaaaaaaaaaaa]" * 100 + "b"
+        refusal = b"-ERR pattern too costly"
+        self.assertEqual(link.ask(command("HSET", "costly", "a" * MIB, "v")), b":1\r\n")
         for words in (("HSCAN", "costly", 0, "MATCH", pattern),
-                      ("SCAN", 0, "COUNT", 1000, "MATCH", pattern),
                       ("CONFIG", "GET", *["*[" + "x" * MIB + "]"] * 2)):
-            self.assertIn(b"-ERR pattern too costly", link.ask(command(*words)), words[0])
+            self.assertIn(refusal, link.ask(command(*words)), words[0])
+        link.send(b"".join(command("SET", f"{n}{'a' * 1000}", "") for n in range(500)))
+        self.assertEqual({link.input.readline() for _ in range(500)}, {b"+OK\r\n"})
+        cursor = 0  # The limit is for one page, and a page that is slow to come ends early.
+        while refusal not in link.ask(command("SCAN", cursor, "COUNT", 1000, "MATCH", pattern)):
+            _, cursor, _ = (link.input.readline().strip() for _ in range(3))
+            self.assertNotEqual(cursor, b"0")
         self.assertEqual(link.ask(command("HSCAN", "costly", 0, "MATCH", "*ab*")), b"*2\r\n")
 
 

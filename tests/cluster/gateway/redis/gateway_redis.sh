@@ -6,7 +6,7 @@
 
 /usr/bin/python3 -c 'import redis' 2>/dev/null || { echo "python3-redis is not installed"; exit 77; }
 
-cluster_up
+cluster_up --nodes 3 --code 2+1
 expect 0 sherd ns create brief --default-ttl 1h
 gateway_up --ns brief --redis 127.0.0.1:0
 export BRIEF_PORT="$REDIS_PORT"

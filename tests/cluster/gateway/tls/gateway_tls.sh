@@ -14,7 +14,7 @@ done
 cp "$work/first.crt" "$work/tls.crt"
 cp "$work/first.pem" "$work/tls.pem"
 tls="--tls-cert-path $work/tls.crt --tls-key-path $work/tls.pem"
-cluster_up
+cluster_up --nodes 3 --code 2+1
 
 echo '== a certificate that cannot be used'
 expect 6 "$gateway" --dir "$cluster" --redis 0 --tls-cert-path "$work/tls.crt"

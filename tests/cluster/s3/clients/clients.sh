@@ -115,13 +115,12 @@ run_restic() {
         ${AWS_CA_BUNDLE:+--cacert "$AWS_CA_BUNDLE"} "$@"
 }
 
-# With two of six servers down a store takes no writes, and a lock would be one.
 with_restic() {
     new_bucket restic
     expect 0 run_restic init
     expect 0 run_restic backup "$tree"
-    [ -z "$cluster" ] || for number in 1 4; do node kill $number; done
-    expect 0 run_restic --no-lock check --read-data
-    expect 0 run_restic --no-lock restore latest --target "$copy"
+    [ -z "$cluster" ] || node kill 1
+    expect 0 run_restic check --read-data
+    expect 0 run_restic restore latest --target "$copy"
     is_equal "$copy$tree"
 }

@@ -3,6 +3,7 @@
 . tests/cluster/s3/s3.sh
 
 needs /usr/bin/aws
+cluster_up --store disk
 s3_up
 bench() {
     "$SHERD_BUILD/bench/sherd-bench" s3 --endpoint "$S3_ENDPOINT" --depth 4 --duration 50ms "$@"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# s3_clients.sh: a small tree goes through rclone, and through restic with two servers killed.
+# s3_clients.sh: a small tree goes through rclone, and through restic with a server killed.
 . tests/cluster/s3/s3.sh
 . tests/cluster/s3/clients/clients.sh
 
