@@ -36,6 +36,12 @@ class Nodes(Case):
         super().setUp()
         sherd("status", "--wait", "2min")
 
+    def start_nodes(self, *nodes):
+        """By keyboard: the first start moves the other buttons, and a mouse could miss them."""
+        for node in nodes:
+            self.until(lambda: [button.send_keys(Keys.ENTER)
+                                for button in self.named(f"Start node {node}")])
+
     def test_shows_zones_and_load_and_filters(self):
         self.sign_in(address="nodes")
         zone = member(3)["zone"]
@@ -102,8 +108,7 @@ class Nodes(Case):
         self.click("Stop")
         self.find(tile(1, "down"))
         self.gone("dialog, [aria-disabled]")
-        self.click("Start node 1")
-        self.click("Start node 2")
+        self.start_nodes(1, 2)
         self.see("4 up")
 
     def test_a_stop_that_has_become_unsafe_is_asked_again(self):
@@ -127,8 +132,7 @@ class Nodes(Case):
             local_cluster("stop", node)
         self.see("4 down")
         self.driver.refresh()
-        for node in range(4):
-            self.click(f"Start node {node}")
+        self.start_nodes(*range(4))
         self.see("4 up")
 
     def test_drains_after_a_forecast(self):

@@ -6,6 +6,6 @@ foreach(module IN LISTS modules)
   if(name MATCHES "^(frame|key|nodes)$") # sign-in, values as text, and what stops a node
     set(run PLAIN)
   endif()
-  sherd_add_command(cluster.dashboard_${name} ${run} SECONDS 40 TIMEOUT 600
+  sherd_add_command(cluster.dashboard_${name} ${run} SECONDS 70 TIMEOUT 600
     COMMAND ${CMAKE_CURRENT_LIST_DIR}/dashboard.sh test_${name})
 endforeach()

@@ -73,8 +73,9 @@ def pay_during(load, prefix):
 
 def run_with_kills(title, before, victims):
     faults = []
-    for node in victims:
-        faults += "--at", "25%", f"kill:{node}", "--at", "75%", f"start:{node}"
+    # A start can take the rest of the run, so only the first comes before its end.
+    for node, start in zip(victims, ("75%", "100%")):
+        faults += "--at", "25%", f"kill:{node}", "--at", start, f"start:{node}"
     words = "run -w a --wanted uniform --clients 2 --depth 1 --target 200 --duration 8s".split()
     with ThreadPoolExecutor(1) as pool:
         load = pool.submit(bench, *words, "--warmup", 0, *faults)

@@ -1,3 +1,3 @@
 sherd_add_script(cluster s3_objects)
 sherd_add_script(cluster s3_space PLAIN WAITS SECONDS 170 TIMEOUT 600)
-sherd_add_script(cluster s3_outage PLAIN)
+sherd_add_script(cluster s3_outage PLAIN WAITS)

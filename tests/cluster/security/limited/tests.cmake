@@ -1,2 +1,2 @@
 # Users with limited rights get past what other clients have left undecided.
-sherd_add_script(cluster limited_users PLAIN SECONDS 12)
+sherd_add_script(cluster limited_users PLAIN WAITS SECONDS 12)
