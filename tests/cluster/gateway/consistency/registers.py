@@ -36,7 +36,9 @@ OPERATIONS = {
     ],
     (MemcachedClient, "counter"): [Operation("get", "get {key}")],
 }
-Call = collections.namedtuple("Call", "operation key value")
+# `erasure` is the delete that follows, at any later time, if a memcached set fails.
+Call = collections.namedtuple("Call", "operation key value erasure", defaults=(None,))
+ERASURE = Operation("remove", None)
 
 
 def ending_of(call, reply):
@@ -75,11 +77,16 @@ class Registers:
         with self.lock:
             print(json.dumps({**event, **members, "time": time.monotonic_ns()}), file=self.file)
             self.endings[members["type"]] += 1
+        if call.erasure and members["type"] != "invoke":
+            self.record(call.erasure, type="fail" if members["type"] == "ok" else "info")
 
     def invoke(self, client):
         kind = random.choice(("register", "register", "counter"))
         operation = random.choice(OPERATIONS[type(client), kind])
         call = Call(operation, f"{kind}-{self.generation}", next(self.values))
+        if isinstance(client, MemcachedClient) and operation.f == "set":
+            call = call._replace(erasure=Call(ERASURE, call.key, next(self.values)))
+            self.record(call.erasure, type="invoke")
         arguments = {"get": None, "remove": None, "cas": [None, call.value]}
         self.record(call, type="invoke", value=arguments.get(operation.f, call.value))
         return call
