@@ -10,7 +10,8 @@
 # All three take:
 #   ARGS     arguments
 #   LABELS   `tsan` and `release` make it run in those builds too.
-#   LONG     Only `run.sh --long` runs it. It must not be the only test of a promise.
+#   LONG     Only `run.sh --long` runs it, in the build `plain`. The label `release` moves it to
+#            that build, and `sanitized` to `dev`. It must not be the only test of a promise.
 #   PLAIN    run.sh runs it in the build `plain`, without sanitizers, which is quicker and has a
 #            true use of memory. `run.sh --sanitized` runs it under them.
 #   TIMEOUT  in seconds, 180 by default

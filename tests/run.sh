@@ -4,15 +4,15 @@
 #   tests/run.sh            What every change must pass, in under 20 minutes on two cores: lint, a
 #                           short simulation, and a test of every promise. Most run under the address
 #                           and undefined sanitizers, and the rest in the build `plain`.
-#   tests/run.sh --long     The same (budget: two hours), and the full-size tests, the release,
-#                           thread sanitizer and clang builds, fuzzing, the model, chaos, coverage
-#                           and the mutants.
+#   tests/run.sh --long     The same, and within about two hours the full-size tests, the release,
+#                           thread sanitizer and clang builds, fuzzing, the model, chaos and
+#                           coverage.
 #   tests/run.sh --long PART...
-#                           Only these parts of it: default, dev, release, simulation, tsan, clang,
-#                           fuzz, model, chaos, coverage, mutants.
+#                           Only these parts of it: default, dev, plain, release, simulation, tsan,
+#                           clang, fuzz, model, chaos, coverage.
 #   tests/run.sh --sanitized
-#                           The tests of the build `plain`, under the sanitizers instead.
-#   tests/run.sh --mutants  Only the mutants: shows that the tests find each planted bug.
+#                           What those two run in the build `plain`, under the sanitizers instead.
+#   tests/run.sh --mutants  The mutants: shows that the tests find each planted bug.
 #
 # A stage that fails does not stop the next. The last line is `N passed, N failed`; it counts each
 # test of ctest, and each other stage, as one. The exit code is 1 if anything failed.
@@ -22,7 +22,7 @@ set -u
 cd "$(dirname "$0")/.." || exit 2
 unset SHERD_BUILD SHERD_SERVER # They would select other programs than those built here.
 jobs=${JOBS:-$(nproc)}
-parts="default dev release simulation tsan clang fuzz model chaos coverage mutants"
+parts="default dev plain release simulation tsan clang fuzz model chaos coverage"
 passed=0 failed=0 skipped=0 summary=
 
 die() {
@@ -76,13 +76,21 @@ run_mutants() {
 
 run_default() {
     stage "build dev" build dev && run_tests dev
-    stage "build plain" build plain && run_tests plain
+    stage "build plain" build plain && run_tests plain -L '^plain$'
 }
 
-run_sanitized() { stage "build dev" build dev && run_tests dev -C long -L '^plain$'; }
+run_sanitized() {
+    stage "build dev" build dev || return
+    run_tests dev -C long -L '^plain$' -LE '^lint$'
+    run_tests dev -C long -L '^long$' -LE '^(release|sanitized|lint)$'
+}
 
 long_default() { run_default; }
-long_dev() { stage "build dev" build dev && run_tests dev -C long -L '^long$' -LE '^release$'; }
+long_dev() { stage "build dev" build dev && run_tests dev -C long -L '^sanitized$'; }
+long_plain() {
+    stage "build plain" build plain --target all &&
+        run_tests plain -C long -L '^long$' -LE '^(release|sanitized)$'
+}
 long_release() {
     stage "build release" build release --target release_tests &&
         run_tests release -C long -L '^(lint|release)$' -LE '^plain$'
@@ -97,7 +105,6 @@ long_fuzz() { stage fuzz tests/fuzz/run.sh; }
 long_model() { stage model tests/model/run.sh --long; }
 long_chaos() { stage chaos tests/chaos/long.sh; }
 long_coverage() { stage coverage tests/coverage.sh; }
-long_mutants() { run_mutants; }
 
 run_long() {
     stage "dependencies, long" conf/install-deps.sh --long || return

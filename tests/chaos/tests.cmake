@@ -8,7 +8,8 @@ target_compile_definitions(test_cluster_chaos PRIVATE
 add_dependencies(test_cluster_chaos check_history)
 
 # A run keeps two cores busy, and fails if it is too slow to meet every kind of fault.
-sherd_add_command(cluster.chaos.keys LONG SERIAL TIMEOUT 900 COMMAND tests/chaos/keys.sh)
+sherd_add_command(cluster.chaos.keys LONG SERIAL TIMEOUT 900 LABELS sanitized
+  COMMAND tests/chaos/keys.sh)
 sherd_add_command(cluster.chaos_end LONG SERIAL COMMAND tests/chaos/interrupted.sh)
 
 function(sherd_add_host_loss code nodes)

@@ -129,7 +129,7 @@ sherd_add_test(cluster watch_gaps SECONDS 11 TIMEOUT 400 LONG_ARGS --full ${harn
 # These need the sanitizers or the test hooks at full size too.
 if(SHERD_SANITIZE)
   foreach(name IN ITEMS bank garbage watch)
-    sherd_add_command(cluster.${name}.full LONG SERIAL TIMEOUT 3600
+    sherd_add_command(cluster.${name}.full LONG SERIAL TIMEOUT 3600 LABELS sanitized
       COMMAND test_cluster_${name} --full)
   endforeach()
 endif()

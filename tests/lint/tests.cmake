@@ -8,7 +8,7 @@ endif()
 # These two run at the lowest priority, in the time that the other tests leave over.
 sherd_add_script(lint format WAITS SECONDS 20 TIMEOUT 1200)
 if(NOT SHERD_LTO) # clang-tidy does not know the options that gcc gets for it.
-  sherd_add_script(lint tidy WAITS SECONDS 100 TIMEOUT 1200)
+  sherd_add_script(lint tidy PLAIN WAITS SECONDS 400 TIMEOUT 1200)
   sherd_add_command(lint.tidy.deep LONG WAITS SECONDS 400 TIMEOUT 3600
     COMMAND tests/lint/tidy.sh --deep)
 endif()
