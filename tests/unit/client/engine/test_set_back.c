@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include <cmocka.h>
+#include <sherd/async.h>
 
 #include "client/base/clock.h"
 #include "client/engine/inspect.h"
@@ -181,35 +182,63 @@ static void test_an_upload_fails_and_the_next_does_not(void **state)
 
 /* ---- transactions ---- */
 
-/* Its last tasks are left for later polls. */
-static enum sherd_outcome write_two(struct fixture *f)
+static struct sherd_txn *begin_two(struct fixture *f)
 {
-    enum sherd_outcome outcome = SHERD_LOST;
     struct sherd_txn *t = NULL;
 
     assert_int_equal(sherd_txn_begin(f->client, 0, &t), 0);
     assert_int_equal(sherd_txn_set(t, TEXT("a"), TEXT("1"), 0), 0);
     assert_int_equal(sherd_txn_set(t, TEXT("b"), TEXT("2"), 0), 0);
+    return t;
+}
+
+/* Its last tasks are left for later polls. */
+static enum sherd_outcome write_two(struct fixture *f)
+{
+    enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_txn *t = begin_two(f);
+
     assert_int_equal(sherd_txn_commit(t, &outcome, NULL), 0);
     sherd_txn_end(t);
     return outcome;
 }
 
-static void leap_when_done(struct sherd_op *op) { leap(op->context); }
+struct ending {
+    const struct fixture *fixture;
+    bool has_ended;
+    enum sherd_outcome outcome;
+    uint64_t client;
+};
+
+static void note_ending(void *context, enum sherd_outcome outcome)
+{
+    struct ending *e = context;
+
+    e->has_ended = true;
+    e->outcome = outcome;
+    e->client = client_of(e->fixture);
+}
 
 /* Between its phases nothing is under way. */
 static void test_a_transaction_ends_as_it_began(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_op beside = {
-        .kind = SHERD_OP_LOOK, .key = TEXT("c"), .done = leap_when_done, .context = f};
+    struct sherd_engine *engine = sherd_client_engine(f->client);
+    struct ending ending = {.fixture = f};
     uint64_t before = client_of(f);
 
     greet_all(f);
-    assert_int_equal(sherd_submit(f->client, &beside), 0);
-    assert_int_equal(write_two(f), SHERD_OK);
-    assert_int_equal(client_of(f), before);
-    assert_int_equal(sherd_client_wait(f->client, &beside), 0);
+
+    struct sherd_txn *t = begin_two(f);
+
+    assert_int_equal(sherd_txn_submit(t, note_ending, &ending), 0);
+    POLL_UNTIL(engine, sherd_engine_timekeeper(engine)->pins > 0);
+    assert_false(ending.has_ended);
+    leap(f);
+    POLL_UNTIL(engine, ending.has_ended);
+    sherd_txn_end(t);
+    assert_int_equal(ending.outcome, SHERD_OK);
+    assert_int_equal(ending.client, before);
     assert_int_equal(write_two(f), SHERD_OK);
     assert_int_not_equal(client_of(f), before);
 }
