@@ -6,8 +6,7 @@
  *   --tellers N   threads of each of the three clients that work in transactions (1)
  *   --security none|keys   with keys, `sherd cluster init` sets the cluster up (none)
  *   --lease folder|etcd    the back end of the keeper's lease (folder; with keys, etcd)
- *   --faults all|hosts     hosts: only whole hosts are lost (hosts.h), and nodes may be spares
- * (all)
+ *   --faults all|hosts     hosts: only whole hosts are lost (hosts.h), with spares too (all)
  *   --capture FILE         tcpdump writes all traffic between the hosts to FILE
  *
  * Then everything is mended, and within a minute the cluster must be healthy, every key readable,
@@ -43,6 +42,7 @@ enum {
     RECORDS_MS = 30000, /* until those of transactions whose client died are gone */
     CHECK_MS = 1800000,
     FULL_MINUTES = 4, /* from here on, its figures must be within bounds */
+    OVERTIME_S = 240,
     GAP_MAX_S = 45,   /* without a success: a pause for a loss of m, the loss, what comes on top */
     LONG_MINUTES = 5, /* longer runs have slower clients: the whole history is kept */
 };
@@ -270,12 +270,22 @@ static void start_all(void)
     chaos_watch(&chaos);
 }
 
+static bool is_full_run(void) { return minutes >= FULL_MINUTES && !loses_hosts; }
+
+/* Some faults wait for calm, so a full run may need overtime to meet every kind. */
+static bool goes_on(uint64_t until_us)
+{
+    bool needs_more = is_full_run() && faults_missing(&faults);
+
+    return test_now_us() < until_us + (needs_more ? OVERTIME_S * UINT64_C(1000000) : 0);
+}
+
 static void run_faults(uint64_t until_us)
 {
     faults_begin(&faults);
     if (chaos.has_moves) mover_start(&mover);
     if (loses_hosts) hosts_lose_until(&chaos, until_us);
-    while (test_now_us() < until_us) {
+    while (goes_on(until_us)) {
         faults_turn(&faults);
         test_pause_ms(TURN_MS);
     }
@@ -421,8 +431,8 @@ static void judge(uint64_t from_us, uint64_t to_us)
     code = process_wait(pid, CHECK_MS);
     if (code != 0) test_fail("check_history ended with %d: see check.out in the folder", code);
     test_say("linearizable (checked in %.1f s)", (double)(test_now_us() - began_us) / 1e6);
-    if (minutes < FULL_MINUTES || loses_hosts) return;
-    faults_expect_all(&faults);
+    if (!is_full_run()) return;
+    if (faults_missing(&faults)) test_fail("this has never happened: %s", faults_missing(&faults));
     if (gap_us > GAP_MAX_S * 1000000ull)
         test_fail("more than %d s without a success", (int)GAP_MAX_S);
 }

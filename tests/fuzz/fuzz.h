@@ -37,4 +37,10 @@ static inline void fuzz_same(struct sherd_bytes a, struct sherd_bytes b)
     SHERD_ASSERT(a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0));
 }
 
+/* Entries encode to fewer bytes if their reader has skipped a field of a later release. */
+static inline void fuzz_same_or_shorter(struct sherd_bytes again, struct sherd_bytes original)
+{
+    if (again.size >= original.size) fuzz_same(again, original);
+}
+
 #endif

@@ -25,8 +25,8 @@ static void check_page(struct sherd_bytes in, uint8_t *again)
         sherd_mirror_put_item(&out, &item);
         if (item.kind != SHERD_MIRROR_GONE) sherd_mirror_record_digest(item.key, &item.record);
     }
-    fuzz_same((struct sherd_bytes){again, out.size},
-              (struct sherd_bytes){in.data, SHERD_MIRROR_PAGE_BYTES + at});
+    fuzz_same_or_shorter((struct sherd_bytes){again, out.size},
+                         (struct sherd_bytes){in.data, SHERD_MIRROR_PAGE_BYTES + at});
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

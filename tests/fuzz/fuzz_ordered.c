@@ -38,7 +38,7 @@ static void check_page(struct sherd_bytes in, struct sherd_writer_buffer *out)
     while (sherd_ordered_page_next(&page, &at, &item) == 0)
         sherd_ordered_page_put_item(out, item.key, item.skips, item.entries, item.count);
     sherd_ordered_page_end(out, page.state, page.next);
-    if (at == page.items.size) fuzz_same((struct sherd_bytes){out->data, out->size}, in);
+    if (at == page.items.size) fuzz_same_or_shorter((struct sherd_bytes){out->data, out->size}, in);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

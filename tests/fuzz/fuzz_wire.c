@@ -147,10 +147,8 @@ static void on_page(struct sherd_bytes body)
         SHERD_ASSERT(key.size >= 1 && key.size <= SHERD_KEY_BYTES_MAX);
         SHERD_ASSERT(count <= SHERD_ENTRIES_MAX);
         SHERD_ASSERT(sherd_wire_put_item(&again, key, entries, count) == 0);
-        if (again.size == at) /* else a field of a later release was skipped */
-            fuzz_same((struct sherd_bytes){again.data, again.size},
-                      (struct sherd_bytes){body.data, at});
-        SHERD_ASSERT(again.size <= at);
+        fuzz_same_or_shorter((struct sherd_bytes){again.data, again.size},
+                             (struct sherd_bytes){body.data, at});
     }
     SHERD_ASSERT(rc == -EBADMSG || (rc == -ENODATA && at == body.size));
     free(again.data);

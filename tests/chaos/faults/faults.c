@@ -616,9 +616,9 @@ void faults_say(const struct faults *f)
                  (double)sorted[f->recovery_count - 1] / 1000);
 }
 
-void faults_expect_all(const struct faults *f)
+const char *faults_missing(const struct faults *f)
 {
     for (unsigned i = 0; i < FAULT_KINDS; i++)
-        if (is_missing(f, i)) test_fail("this has never happened: %s", kinds[i].text);
-    if (f->chaos->durable && f->kept == 0) test_fail("no killed server came back with its state");
+        if (is_missing(f, i)) return kinds[i].text;
+    return f->chaos->durable && f->kept == 0 ? "a killed server came back with its state" : NULL;
 }

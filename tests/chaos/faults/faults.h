@@ -52,7 +52,7 @@ void faults_turn(struct faults *f);
 /* Ends all, mends everything, starts whoever is dead. */
 void faults_heal(struct faults *f);
 
-void faults_say(const struct faults *f);        /* counts and recovery times */
-void faults_expect_all(const struct faults *f); /* each kind at least once, or the test fails */
+void faults_say(const struct faults *f);            /* counts and recovery times */
+const char *faults_missing(const struct faults *f); /* what has not happened yet, or NULL */
 
 #endif

@@ -16,7 +16,8 @@ leave_two_shards() { # VALUE
     node start 1
     node start 3
     keeper_waits 1000
-    status_says '"audits":{"wanted":0,"failed":[1-3]},.*"vacant":25[3-5],' --json
+    # The two keys, the decision record, and the previous record if its write left node 3 out.
+    status_says '"audits":{"wanted":0,"failed":[1-4]},.*"vacant":25[2-5],' --json
 }
 
 both_give() { # CODE [VALUE]
