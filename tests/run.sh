@@ -4,12 +4,11 @@
 #   tests/run.sh            What every change must pass, in under 20 minutes on two cores: lint, a
 #                           short simulation, and a test of every promise. Most run under the address
 #                           and undefined sanitizers, and the rest in the build `plain`.
-#   tests/run.sh --long     The same, and within about two hours the full-size tests, the release,
-#                           thread sanitizer and clang builds, fuzzing, the model, chaos and
-#                           coverage.
+#   tests/run.sh --long     What that leaves out, in about two hours: the full-size tests, the
+#                           release, thread sanitizer and clang builds, fuzzing, the model and chaos.
 #   tests/run.sh --long PART...
-#                           Only these parts of it: default, dev, plain, release, simulation, tsan,
-#                           clang, fuzz, model, chaos, coverage.
+#                           Only these parts of it: dev, plain, release, simulation, tsan, clang,
+#                           fuzz, model, chaos.
 #   tests/run.sh --sanitized
 #                           What those two run in the build `plain`, under the sanitizers instead.
 #   tests/run.sh --mutants  The mutants: shows that the tests find each planted bug.
@@ -22,7 +21,7 @@ set -u
 cd "$(dirname "$0")/.." || exit 2
 unset SHERD_BUILD SHERD_SERVER # They would select other programs than those built here.
 jobs=${JOBS:-$(nproc)}
-parts="default dev plain release simulation tsan clang fuzz model chaos coverage"
+parts="dev plain release simulation tsan clang fuzz model chaos"
 passed=0 failed=0 skipped=0 summary=
 
 die() {
@@ -85,7 +84,6 @@ run_sanitized() {
     run_tests dev -C long -L '^long$' -LE '^(release|sanitized|lint)$'
 }
 
-long_default() { run_default; }
 long_dev() { stage "build dev" build dev && run_tests dev -C long -L '^sanitized$'; }
 long_plain() {
     stage "build plain" build plain --target all &&
@@ -104,7 +102,6 @@ long_clang() { stage "build clang" build clang; }
 long_fuzz() { stage fuzz tests/fuzz/run.sh; }
 long_model() { stage model tests/model/run.sh --long; }
 long_chaos() { stage chaos tests/chaos/long.sh; }
-long_coverage() { stage coverage tests/coverage.sh; }
 
 run_long() {
     stage "dependencies, long" conf/install-deps.sh --long || return

@@ -6,7 +6,9 @@ set -u
 . "$(dirname "$0")/../harness/lib.sh"
 compare() { timeout 120 "$SHERD_BUILD/bench/sherd-bench" compare --runs 1 --timeout 60000 --json "$@"; }
 
-if ! hash redis-server memcached etcd 2>/dev/null || ! ldd "$SHERD_BUILD/bench/sherd-bench" | grep -q nghttp2; then
+# ldd would also list the libnghttp2 that libcurl brings.
+if ! hash redis-server memcached etcd 2>/dev/null ||
+    ! readelf -d "$SHERD_BUILD/bench/sherd-bench" | grep -q nghttp2; then
     echo "needs conf/install-deps.sh --compare, before cmake"
     exit 77
 fi
