@@ -50,7 +50,8 @@ def password_of(name):
 def start_browser():
     os.environ.update(SE_OFFLINE="true", SE_AVOID_STATS="true")
     options = webdriver.ChromeOptions()
-    options.binary_location = shutil.which("chromium-headless-shell")
+    # The command of this name is a script, and the browser would outlive it when the driver quits.
+    options.binary_location = "/usr/lib/chromium/chromium-headless-shell"
     for switch in SWITCHES:
         options.add_argument(switch)
     options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})

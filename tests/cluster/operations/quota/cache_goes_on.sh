@@ -1,6 +1,6 @@
 #!/bin/sh
-# cache_goes_on.sh: with a node down, a cache that needs to goes on without it long before the 30
-# seconds that other partitions wait, and keeps its values.
+# cache_goes_on.sh: with a node down, a cache that needs to goes on without it while other
+# partitions still wait, and keeps its values.
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../../harness/lib.sh"
 
@@ -10,31 +10,34 @@ import json, sys
 print("votes", json.load(sys.stdin)["keeper"]["nodes"][2]["voter_of"], "end")'
 }
 
-cluster_up --nodes 3 --code 2+1 --max-memory 16MiB
+cluster_up --one-keeper --nodes 3 --code 2+1 --max-memory 16MiB
+keeper_waits 600000
+expect 0 sherd status --wait 60
 expect 0 slots_of_node_2
 store_slots=$(cut -d ' ' -f 2 "$out")
 expect 0 sherd ns create narrow --kind cache
 expect 0 slots_of_node_2
 cache_slots=$(($(cut -d ' ' -f 2 "$out") - store_slots))
 expect 0 sherd ns create wide --kind cache --code 1+2
-expect 0 sherd -n narrow set kept value
+expect 0 sherd -n wide set kept value
 
-echo '== a cache without a write quorum leaves the node; the one that works waits for it'
+echo '== the cache at 1+2 cannot be written and leaves the node; the one at 2+1 waits for it'
 node kill 2
 until_it_prints "votes $((store_slots + cache_slots)) end" slots_of_node_2
-expect 0 sherd -n narrow set new value --timeout 10000
-expect 0 sherd -n narrow get kept; prints value
+expect 0 sherd -n wide set new value --timeout 10000
+expect 0 sherd -n wide get kept; prints value
 
 echo '== until tombstones take its space'
 keys=$(seq -f 'k%.0f' 5000)
 # shellcheck disable=SC2046,SC2086 # each word is an operand
 {
-    expect 0 sherd -n wide mset --timeout 30000 $(printf '%s v ' $keys)
-    expect 0 sherd -n wide del --timeout 30000 $keys
+    expect 0 sherd -n narrow mset --timeout 30000 $(printf '%s v ' $keys)
+    expect 0 sherd -n narrow del --timeout 30000 $keys
 }
 until_it_prints "votes $store_slots end" slots_of_node_2
 
 echo '== the node gets its slots back'
 node start 2
 expect 0 sherd status --wait 60
-expect 0 sherd -n narrow get new; prints value
+expect 0 sherd -n wide get new; prints value
+expect 1 sherd -n narrow get k1
