@@ -10,8 +10,8 @@
 # All three take:
 #   ARGS     arguments
 #   LABELS   `tsan` and `release` make it run in those builds too.
-#   LONG     Only `run.sh --long` runs it, in the build `plain`. The label `release` moves it to
-#            that build, and `sanitized` to `dev`. It must not be the only test of a promise.
+#   LONG     Only `run.sh --long` runs it, and it must not be the only test of a promise. It runs in
+#            the build `release` with that label, in `dev` with `sanitized`, and otherwise in `plain`.
 #   PLAIN    run.sh runs it in the build `plain`, without sanitizers, which is quicker and has a
 #            true use of memory. `run.sh --sanitized` runs it under them.
 #   TIMEOUT  in seconds, 180 by default

@@ -1,16 +1,16 @@
 #!/bin/sh
 # run.sh - installs what is missing, builds sherd and runs its tests. See docs/testing.md.
 #
-#   tests/run.sh            What every change must pass, in under 20 minutes on two cores: lint, a
+#   tests/run.sh            What every change must pass (budget: 20 minutes on two cores): lint, a
 #                           short simulation, and a test of every promise. Most run under the address
 #                           and undefined sanitizers, and the rest in the build `plain`.
-#   tests/run.sh --long     What that leaves out, in about two hours: the full-size tests, the
+#   tests/run.sh --long     What that leaves out (budget: two hours): the full-size tests, the
 #                           release, thread sanitizer and clang builds, fuzzing, the model and chaos.
 #   tests/run.sh --long PART...
 #                           Only these parts of it: dev, plain, release, simulation, tsan, clang,
 #                           fuzz, model, chaos.
 #   tests/run.sh --sanitized
-#                           What those two run in the build `plain`, under the sanitizers instead.
+#                           The tests of the build `plain`, long ones included, under the sanitizers.
 #   tests/run.sh --mutants  The mutants: shows that the tests find each planted bug.
 #
 # A stage that fails does not stop the next. The last line is `N passed, N failed`; it counts each

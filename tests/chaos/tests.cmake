@@ -7,7 +7,7 @@ target_compile_definitions(test_cluster_chaos PRIVATE
   $<$<BOOL:${SHERD_TEST_HOOKS}>:SHERD_TEST_HOOKS>)
 add_dependencies(test_cluster_chaos check_history)
 
-# A run keeps two cores busy, and goes on until it has met every kind of fault.
+# A run keeps two cores busy, and may take four more minutes to meet every kind of fault.
 sherd_add_command(cluster.chaos.keys LONG SERIAL TIMEOUT 900 LABELS sanitized
   COMMAND tests/chaos/keys.sh)
 sherd_add_command(cluster.chaos_end LONG SERIAL COMMAND tests/chaos/interrupted.sh)

@@ -50,7 +50,7 @@ def password_of(name):
 def start_browser():
     os.environ.update(SE_OFFLINE="true", SE_AVOID_STATS="true")
     options = webdriver.ChromeOptions()
-    # The command of this name is a script, and the browser would outlive it when the driver quits.
+    # The one in PATH is a wrapper script. The driver would end only that, and leave the browser.
     options.binary_location = "/usr/lib/chromium/chromium-headless-shell"
     for switch in SWITCHES:
         options.add_argument(switch)

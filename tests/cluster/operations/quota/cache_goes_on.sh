@@ -1,6 +1,6 @@
 #!/bin/sh
-# cache_goes_on.sh: with a node down, a cache that needs to goes on without it while other
-# partitions still wait, and keeps its values.
+# cache_goes_on.sh: a cache stops waiting for a dead node when it cannot be written or when
+# tombstones fill it. It keeps its values, and the other partitions still wait.
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../../harness/lib.sh"
 
@@ -20,6 +20,7 @@ expect 0 slots_of_node_2
 cache_slots=$(($(cut -d ' ' -f 2 "$out") - store_slots))
 expect 0 sherd ns create wide --kind cache --code 1+2
 expect 0 sherd -n wide set kept value
+expect 0 sherd -n narrow set kept value
 
 echo '== the cache at 1+2 cannot be written and leaves the node; the one at 2+1 waits for it'
 node kill 2
@@ -35,6 +36,7 @@ keys=$(seq -f 'k%.0f' 5000)
     expect 0 sherd -n narrow del --timeout 30000 $keys
 }
 until_it_prints "votes $store_slots end" slots_of_node_2
+expect 0 sherd -n narrow get kept --timeout 10000; prints value
 
 echo '== the node gets its slots back'
 node start 2
