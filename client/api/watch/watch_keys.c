@@ -142,18 +142,22 @@ int sherd_watch_keys_take(struct sherd_watch_keys *keys, struct sherd_watched *k
 {
     bool existed = k->exists, lost = (state->flags & SHERD_META_LOST) != 0;
     bool evicted = (state->flags & SHERD_META_EVICTED) != 0;
-
-    if (sherd_ballot_compare(state->mark.version, k->last.version) <= 0 &&
-        !sherd_ballot_is_zero(state->mark.version))
-        return 0;
     /* A tombstone that was garbage-collected has no version any more. */
-    if (!sherd_ballot_is_zero(state->mark.version)) k->last = state->mark;
+    bool has_version = !sherd_ballot_is_zero(state->mark.version);
+    bool follows_another = has_version && !sherd_ballot_is_zero(k->last.version);
+
+    if (has_version && sherd_ballot_compare(state->mark.version, k->last.version) <= 0) return 0;
+    if (has_version) k->last = state->mark;
     k->exists = !lost && (state->flags & SHERD_META_TOMBSTONE) == 0;
     k->expires_ms = state->expires_ms;
     set_timer(keys, k, state->expires_ms);
     if (k->exists) return report(keys, k, SHERD_WATCH_SET, state);
-    /* A value that came and went is told as gone, if it is known that there was one. */
-    if (!existed && !(state->found && k->feed && sherd_feed_has_value(k->feed, k->last.version))) {
+
+    /* A value that came and went is told as gone. Its reports may still be on their way, and will
+     * be dropped as old, so a second deletion counts as a sign of one. */
+    bool had_value = follows_another || (k->feed && sherd_feed_has_value(k->feed, k->last.version));
+
+    if (!existed && !(state->found && had_value)) {
         k->has_missed = k->has_missed || state->found;
         return 0;
     }

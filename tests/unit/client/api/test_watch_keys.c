@@ -86,6 +86,23 @@ static void a_time_that_is_ahead_forgets_nothing([[maybe_unused]] void **state)
     assert_false(take(1, 0));
 }
 
+/* A listing can overtake the reports of the value that lay between the two deletions. */
+static void a_second_deletion_is_told_if_it_was_found([[maybe_unused]] void **state)
+{
+    const struct sherd_watch_state found = {
+        .mark.version = {.epoch = 2, .clock = 5},
+        .flags = SHERD_META_TOMBSTONE,
+        .found = true,
+    };
+    struct sherd_watched *watched = sherd_watch_keys_find(&keys, 0, 1, key);
+
+    assert_false(take(3, SHERD_META_TOMBSTONE));
+    assert_int_equal(sherd_watch_keys_take(&keys, watched, &found), 1);
+    assert_int_equal(keys.event.kind, SHERD_WATCH_DELETE);
+    assert_true(keys.event.found);
+    assert_int_equal(sherd_watch_keys_take(&keys, watched, &found), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -93,6 +110,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_leap_lets_no_older_change_through, set_and_delete,
                                         finish),
         cmocka_unit_test_setup_teardown(a_time_that_is_ahead_forgets_nothing, set_and_delete,
+                                        finish),
+        cmocka_unit_test_setup_teardown(a_second_deletion_is_told_if_it_was_found, set_and_delete,
                                         finish),
     };
 
