@@ -71,12 +71,12 @@ def request(method, target, headers=None, body=b"", endpoint=None, keys=None):
         return Reply(reply.status, reply.headers, reply.read())
 
 
-def wait_until(condition, seconds=60):
+def wait_until(condition, seconds=60, pause=0.1):
     deadline = time.monotonic() + seconds
     while not condition():
         if time.monotonic() > deadline:
             raise AssertionError(f"the condition did not hold within {seconds} s")
-        time.sleep(0.1)
+        time.sleep(pause)
 
 
 class S3Test(unittest.TestCase):

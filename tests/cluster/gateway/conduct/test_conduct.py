@@ -178,14 +178,11 @@ class LongCopies(Case):
         link, before = gateway.connect("s3"), bytes_written(server_pid())
         link.send(gateway.request("s3", "PUT", self.bucket + "/copy", b"",
                                   {"x-amz-copy-source": self.bucket + "/source"}))
-        for _ in range(10000):
-            with frozen(server_pid()):
-                if bytes_written(server_pid()) > before + MIB:
-                    status, headers = link.read_head()
-                    self.assertEqual((status, headers.get("transfer-encoding")), (200, "chunked"))
-                    return link, self.read_chunk(link) + self.read_chunk(link)
-            pass_time(0.005)
-        self.fail("the server has stored nothing")
+        wait_until(lambda: bytes_written(server_pid()) > before + MIB, pause=0.001)
+        with frozen(server_pid()):
+            status, headers = link.read_head()
+            self.assertEqual((status, headers.get("transfer-encoding")), (200, "chunked"))
+            return link, self.read_chunk(link) + self.read_chunk(link)
 
     def read_chunk(self, link):
         return link.input.read(int(link.input.readline(), 16) + 2)[:-2]
