@@ -6,6 +6,10 @@
 
 stream() { head -c "$2" /dev/urandom | sherd -n "$1" set stream - --timeout 30s; } # NS BYTES
 
+# A write that went on without a slow node would take twice the space.
+# shellcheck disable=SC2086 # options
+create() { expect 0 sherd ns create cache --kind cache --tier disk --min-shards 3 $1; } # RULES
+
 keeps() { # NS COUNT
     expect 0 sherd -n "$1" scan --json
     kept=$(sed -n 's/.*"count":\([0-9]*\).*/\1/p' "$out")
@@ -20,11 +24,13 @@ head -c 150000000 /dev/zero >"$work/zeros"
 
 for rules in '--quota 48MiB' '--quota 48MiB --compress lz4' ''; do
     echo "== a cache with: $rules"
-    # shellcheck disable=SC2086 # options
-    expect 0 sherd ns create cache --kind cache --tier disk $rules
+    create "$rules"
     expect 0 stream cache 30000000
-    expect 0 sherd -n cache del stream
+    # The chunks of a deleted value would count towards the quota for a moment.
+    expect 0 sherd ns drop cache
+    create "$rules"
     fill_cache cache "$work/files"
+    keeps cache 200
     expect 3 stream cache 400000000
     keeps cache 160
     expect 0 stream cache 5000000
@@ -38,7 +44,7 @@ done
 
 echo '== an origin tells the size, so a full cache takes its large value'
 head -c 30000000 /dev/urandom >"$work/origin/film"
-expect 0 sherd ns create cache --kind cache --tier disk --quota 48MiB
+create '--quota 48MiB --evict fifo' # Other policies may evict the value while it is read.
 fill_cache cache "$work/files"
 expect 0 sherd ns set cache --origin "file://$work/origin"
 expect 0 sherd -n cache get film --timeout 30s
