@@ -44,7 +44,7 @@ pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET GLOBAL liblz4>=1.9)
 if(SHERD_PROGRAMS)
   pkg_check_modules(CZMQ REQUIRED IMPORTED_TARGET GLOBAL libczmq>=4.2.1)
   pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET GLOBAL jansson>=2.13)
-  pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET GLOBAL lmdb>=0.9.24)
+  pkg_check_modules(ROCKSDB REQUIRED IMPORTED_TARGET GLOBAL rocksdb>=7.8)
   pkg_check_modules(LUA REQUIRED IMPORTED_TARGET GLOBAL lua5.1) # what Redis scripts expect
   pkg_check_modules(MHD REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd>=0.9.75)
   pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET GLOBAL gnutls>=3.7) # as libmicrohttpd uses

@@ -165,7 +165,7 @@ static double median(double *rates)
 int main(int argc, char **argv)
 {
     char directory[1024];
-    struct sherd_store_lmdb_config config = {.directory = directory};
+    struct sherd_store_disk_config config = {.directory = directory};
     struct sherd_store *s = NULL;
     struct statfs system;
     double alone[RUNS_MAX], shared[RUNS_MAX], one, many, times;
@@ -177,7 +177,7 @@ int main(int argc, char **argv)
     if (snprintf(directory, sizeof(directory), "%s/sherd-bench-store.%d", options.directory,
                  (int)getpid()) >= (int)sizeof(directory))
         stop("a long path", 0);
-    rc = sherd_store_lmdb_open(&config, &s);
+    rc = sherd_store_disk_open(&config, &s);
     if (rc < 0) stop(directory, rc);
     if (statfs(directory, &system) == 0 && system.f_type == MEMORY_FILE_SYSTEM)
         puts("note: this is no disk, but memory");
@@ -188,7 +188,7 @@ int main(int argc, char **argv)
     }
     times = overhead(s, directory);
     s->ops->close(s);
-    removed = sherd_store_lmdb_remove(directory);
+    removed = sherd_store_disk_remove(directory);
     if (rc < 0 || removed < 0) stop(directory, rc < 0 ? rc : removed);
     one = median(alone);
     many = median(shared);

@@ -13,7 +13,7 @@
 set -eu
 
 build="binutils libc6-dev ninja-build pkg-config libisal-dev libzmq3-dev libczmq-dev libbsd-dev
-    libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev libsodium-dev
+    libxxhash-dev libconfuse-dev libjansson-dev librocksdb-dev liblz4-dev libmd-dev libsodium-dev
     liblua5.1-0-dev libmicrohttpd-dev libgnutls28-dev libcjose-dev libssl-dev
     libcurl4-openssl-dev libexpat1-dev libhiredis-dev
     libmosquitto-dev libsqlite3-dev libsystemd-dev

@@ -6,7 +6,7 @@ target_include_directories(sherd_server_core PUBLIC ${PROJECT_SOURCE_DIR}) # "se
 target_link_libraries(sherd_server_core
   PUBLIC sherd_client_core sherd_coord sherd_ecc PkgConfig::CZMQ PkgConfig::ZMQ PkgConfig::JANSSON
     PkgConfig::MHD PkgConfig::SYSTEMD PkgConfig::BSD Threads::Threads
-  PRIVATE sherd_flags PkgConfig::LMDB PkgConfig::CURL PkgConfig::LZ4 PkgConfig::SODIUM
+  PRIVATE sherd_flags PkgConfig::ROCKSDB PkgConfig::CURL PkgConfig::LZ4 PkgConfig::SODIUM
     PkgConfig::HIREDIS PkgConfig::CRYPTO)
 
 add_executable(sherd_server main.c accept.c getpid.c)

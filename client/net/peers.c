@@ -296,7 +296,11 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
         p->answered_bytes = ping->bytes;
         if (ping->now_us > ps->ponged_us) ps->ponged_us = ping->now_us;
         p->ponged_id = ping->id & ~SHERD_ID_PING;
+
+        bool still_straggles = p->straggling && (a->flags & SHERD_ANSWER_BUSY);
+
         sherd_peer_note_pong(ps, p, ping);
+        p->straggling |= still_straggles;
         if (is_refused)
             note_refusal(ps, p, SHERD_REFUSAL_KEY, ping->now_us);
         else

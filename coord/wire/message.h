@@ -245,7 +245,8 @@ enum sherd_answer_flags {
     SHERD_ANSWER_END = 4,     /* PAGE: the last one */
     SHERD_ANSWER_FRAMED = 8,  /* STATE, PROMISED: all shards but small ones are frames (wire.h) */
     /* NACK for lack of space: the node is making some, so the request is worth repeating.
-     * PAGE of KEYS, LOCKED: the node has just had reads or writes. */
+     * PAGE of KEYS, LOCKED: the node has just had reads or writes.
+     * PONG: its disk is slow, so writes take longer than this answer did. */
     SHERD_ANSWER_BUSY = 16,
     SHERD_ANSWER_HURRY = 32, /* ... it needs room, and only a clean epoch forgets tombstones */
     /* STATE, PROMISED: a shard is left out that may come the next time. The node's disk did not

@@ -227,8 +227,7 @@ const struct sherd_entry *sherd_caches_newest_at(struct sherd_caches *caches, ui
 {
     struct sherd_store_key cursor = {.partition = partition, .hash = hash}, key;
 
-    if (sherd_records_next(caches->records, &cursor, false, &key, record) != 1 || key.hash != hash)
-        return NULL;
+    if (sherd_records_next_of_hash(caches->records, &cursor, &key, record) != 1) return NULL;
     return newest_of(record);
 }
 

@@ -200,11 +200,12 @@ static void choose(struct sherd_eviction *eviction, const struct sherd_namespace
     const struct sherd_store *store = sherd_stores_of(eviction->stores, ns->first);
     struct sherd_slice slice = sherd_slice_of(store, SHERD_SLICE_US);
 
+    eviction->caches->records->is_waiting = false;
     for (unsigned i = 0; i < SHERD_CACHE_LOOKS_MAX && bytes > 0; i++) {
         struct sherd_candidate choice;
 
         if (listed->count >= listed->count_max || !can_give(eviction, ns) ||
-            sherd_slice_is_over(slice))
+            eviction->caches->records->is_waiting || sherd_slice_is_over(slice))
             return;
         if (has_queued(eviction, ns)
                 ? !advance_queue(eviction, ns, &choice)

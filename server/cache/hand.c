@@ -1,5 +1,7 @@
 #include "server/cache/hand.h"
 
+#include <errno.h>
+
 #include "coord/operation/large/chunk.h"
 
 enum {
@@ -75,8 +77,10 @@ static bool pass_key(struct sherd_caches *caches, uint16_t partition, enum sherd
     struct sherd_record record;
     const struct sherd_entry *e;
 
-    caches->hands[partition] = AT_END;
-    if (sherd_records_next(caches->records, &cursor, false, &key, &record) != 1) return false;
+    int rc = sherd_records_next(caches->records, &cursor, false, &key, &record);
+
+    if (rc != -EINPROGRESS) caches->hands[partition] = AT_END;
+    if (rc != 1) return false;
     if (key.hash != AT_END) caches->hands[partition] = key.hash + 1;
     e = sherd_record_newest_committed(&record);
     if (!e || sherd_victims_has(&caches->victims, key.hash)) return false;
@@ -124,6 +128,7 @@ static bool take_lowest(struct sherd_caches *caches, const struct sherd_namespac
             if (values == 0) break;
             continue;
         }
+        if (caches->records->is_waiting) break;
         if (!pass_key(caches, partition, goal, &choice, &is_expired)) continue;
 
         uint64_t rank = is_expired ? 0 : rank_of(caches, ns, &choice);
@@ -160,6 +165,7 @@ bool sherd_hand_advance(struct sherd_caches *caches, const struct sherd_namespac
             end_round(caches, ns, goal);
             break;
         }
+        if (caches->records->is_waiting) break;
         if (!pass_key(caches, partition, goal, &choice, &is_expired)) continue;
 
         unsigned count = sherd_counts_get(&caches->counts, choice.hash);

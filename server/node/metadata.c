@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/base/clock.h"
 #include "client/base/log.h"
@@ -104,7 +105,7 @@ static int restore(struct sherd_metadata *m, struct source from, struct sherd_no
     for (uint16_t i = 0; i < state->node_count; i++)
         sherd_witness_raise(&m->witness, i, state->witnessed[i]);
     m->seen_saved = state->seen;
-    m->live_saved = state->live;
+    m->live_saved = m->durable.live = state->live;
     m->serial.own = state->serial;
     sherd_serial_hear(&m->serial, state->serial_heard);
     return rc;
@@ -250,15 +251,16 @@ int sherd_metadata_seal(struct sherd_metadata *m, struct sherd_bytes map)
     /* A SEAL is repeated if the disk is slow: it is not written again, unless that has failed. */
     if (rc == 0 && (m->partitions->version != version_before || m->map_error < 0)) {
         drop_partitions(m, drop);
-        m->map_unsaved = true;
+        m->map_unsaved = m->is_map_pending = true;
+        m->map_group = m->slots_group = m->stores->main->open;
     }
     return rc;
 }
 
 bool sherd_metadata_awaits_durable_seal(const struct sherd_metadata *m, uint16_t partition)
 {
-    return m->map_unsaved && m->stores->tiers.is_in_memory[partition] &&
-           m->partitions->states[partition].epoch > m->live_saved;
+    return m->is_map_pending && m->stores->tiers.is_in_memory[partition] &&
+           m->partitions->states[partition].epoch > m->durable.live;
 }
 
 void sherd_metadata_forget(struct sherd_metadata *m, uint16_t partition)
@@ -266,6 +268,7 @@ void sherd_metadata_forget(struct sherd_metadata *m, uint16_t partition)
     sherd_partitions_forget(m->partitions, partition);
     drop_records(m, partition);
     m->unsaved = true;
+    m->slots_group = m->stores->main->open;
 }
 
 void sherd_metadata_keep_floor(struct sherd_metadata *m, uint16_t partition)
@@ -278,7 +281,13 @@ void sherd_metadata_keep_floor(struct sherd_metadata *m, uint16_t partition)
         tiers->partitions[partition].collection = state->collection;
     } else {
         m->unsaved = true;
+        m->floor_groups[partition] = m->stores->main->open;
     }
+}
+
+uint64_t sherd_metadata_group_of(const struct sherd_metadata *m, uint16_t partition)
+{
+    return MAX(m->slots_group, partition < SHERD_PARTITIONS ? m->floor_groups[partition] : 0);
 }
 
 static uint64_t seen_now(const struct sherd_metadata *m)
@@ -336,6 +345,7 @@ static int save_node(struct sherd_metadata *m)
     m->seen_ms = m->clock->now_ms;
     m->seen_saved = seen_now(m);
     m->live_saved = m->partitions->live;
+    m->node_group = m->stores->main->open;
     return m->stores->main->ops->save(m->stores->main, SHERD_NOTE_NODE,
                                       (struct sherd_bytes){bytes, encode(m, m->seen_saved, bytes)});
 }
@@ -367,20 +377,52 @@ static int save_notes(struct sherd_metadata *m)
     return rc;
 }
 
-int sherd_metadata_sync(struct sherd_metadata *m)
+/* Tells the other threads what has become durable. */
+static void follow_durable(struct sherd_metadata *m)
 {
-    bool has_new_map = m->map_unsaved, may_have_forgotten = m->unsaved || m->map_unsaved;
-    int saved = save_notes(m),
-        rc = m->stores->main->ops->sync(m->stores->main); /* in either case */
+    const struct sherd_saved_state last = {m->node_group, m->live_saved, m->serial.own};
+    uint64_t durable = m->stores->main->durable;
+
+    if (m->is_map_pending && m->map_group <= durable) m->map_error = m->is_map_pending = false;
+    if (m->is_unpublished && m->slots_group <= durable) {
+        m->is_unpublished = false;
+        sherd_metadata_publish(m);
+    }
+    if (m->awaited.group > durable) return;
+    m->durable = last.group <= durable ? last : m->awaited;
+    m->awaited = last;
+    if (m->durable.serial > atomic_load(&m->signals->serial))
+        atomic_store(&m->signals->serial, m->durable.serial);
+}
+
+static int commit(struct sherd_metadata *m, bool waits, uint64_t awaited)
+{
+    struct sherd_store *store = m->stores->main;
+
+    m->is_unpublished |= m->unsaved || m->map_unsaved;
+
+    int saved = save_notes(m);
+    int rc = waits || !store->ops->step ? store->ops->sync(store) /* in either case */
+                                        : store->ops->step(store, MAX(awaited, m->slots_group));
 
     if (m->stores->tiers.memory)
         m->stores->tiers.memory->ops->sync(m->stores->tiers.memory); /* which cannot fail */
     if (rc == 0) rc = saved;
-    if (has_new_map) m->map_error = rc;
-    if (rc == 0 && may_have_forgotten) sherd_metadata_publish(m);
-    if (rc == 0 && atomic_load(&m->signals->serial) != m->serial.own)
-        atomic_store(&m->signals->serial, m->serial.own);
+    if (rc == 0) {
+        follow_durable(m);
+        return 0;
+    }
+    if (m->is_map_pending) m->map_error = rc;
+    m->is_map_pending = false;
+    m->awaited = m->durable;
     return rc;
+}
+
+int sherd_metadata_sync(struct sherd_metadata *m) { return commit(m, true, 0); }
+
+int sherd_metadata_step(struct sherd_metadata *m, uint64_t awaited)
+{
+    return commit(m, false, awaited);
 }
 
 int sherd_metadata_await_image(struct sherd_metadata *m, uint64_t id)

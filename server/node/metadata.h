@@ -43,6 +43,15 @@ struct sherd_metadata {
     uint64_t seen_ms;          /* when it was saved last ... */
     uint64_t seen_saved;       /* ... with this `seen` (node_state.h) */
     uint64_t live_saved;       /* ... and `live` */
+
+    /* The store's groups (store.h) that have these changes. */
+    uint64_t map_group, slots_group,
+        node_group; /* `slots_group`: a seal, or a forgotten partition */
+    uint64_t floor_groups[SHERD_PARTITIONS];
+    bool is_map_pending, is_unpublished;
+    struct sherd_saved_state {
+        uint64_t group, live, serial;
+    } awaited, durable; /* the oldest save that may not be durable yet, and the last that is */
 };
 
 void sherd_metadata_fini(struct sherd_metadata *m);
@@ -85,7 +94,7 @@ void sherd_metadata_publish(struct sherd_metadata *m);
  * errno of sherd_map_decode() or sherd_partitions_seal(), -ENOMEM, -ENOSPC: nothing has changed. */
 int sherd_metadata_seal(struct sherd_metadata *m, struct sherd_bytes map);
 
-/* True if the partition must not be served before the sync of this turn. If that fails, the seal is
+/* True if the partition must not be served before its seal is durable. If that fails, the seal is
  * undone, but not what the memory tier has stored. */
 bool sherd_metadata_awaits_durable_seal(const struct sherd_metadata *m, uint16_t partition);
 
@@ -103,11 +112,16 @@ static inline void sherd_metadata_note_write(struct sherd_metadata *m)
     m->serial.has_changes = true;
 }
 
-/* Saves what has changed, and syncs the stores. 0, or negative errno: nothing of this turn counts.
- */
-int sherd_metadata_sync(struct sherd_metadata *m);
+/* The last group with metadata that an answer about this partition on disk depends on. The
+ * partition may be SHERD_NO_PARTITION. */
+uint64_t sherd_metadata_group_of(const struct sherd_metadata *m, uint16_t partition);
 
-/* Returns to the partitions and the map of the last sync. Results as for sherd_metadata_load(). */
+/* These save what has changed, and call sync() or step() of the stores. 0, or negative errno: what
+ * was not durable is undone. */
+int sherd_metadata_sync(struct sherd_metadata *m);
+int sherd_metadata_step(struct sherd_metadata *m, uint64_t awaited);
+
+/* Returns to the partitions and the map that are durable. Results as for sherd_metadata_load(). */
 int sherd_metadata_restore(struct sherd_metadata *m);
 
 /* 0, or the negative errno for which the keeper must not count on this node to seal the next map.

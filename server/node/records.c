@@ -76,7 +76,9 @@ void sherd_records_forget(struct sherd_records *records, uint16_t partition)
  * answered, and found again. */
 static int fail(struct sherd_records *records, uint16_t partition, int rc)
 {
-    if (rc == -ENOMEM)
+    if (rc == -EINPROGRESS)
+        records->is_waiting = true;
+    else if (rc == -ENOMEM)
         records->counters->no_memory++;
     else if (rc != -EUCLEAN)
         records->broken = rc;
@@ -122,14 +124,12 @@ int sherd_records_apply(struct sherd_records *records, const struct sherd_store_
     if (!store) return -EBUSY;
     if (!(is_first || is_last) || !sherd_index_covers(&records->index, key->key))
         return store->ops->apply(store, key, record, change, frame);
-    if (!is_last && sherd_index_add(&records->index, key) < 0) return -ENOMEM;
 
     struct sherd_key_position copy; /* the key may be a view into the record */
+    int rc = is_last ? 0 : sherd_index_add(&records->index, key);
 
     sherd_key_position_set(&copy, key->key);
-
-    int rc = store->ops->apply(store, key, record, change, frame);
-
+    if (rc == 0) rc = store->ops->apply(store, key, record, change, frame);
     if (is_last && rc == 0)
         sherd_index_remove(&records->index,
                            sherd_stores_is_in_memory(records->stores, key->partition),
@@ -207,4 +207,41 @@ int sherd_records_next(struct sherd_records *records, const struct sherd_store_k
     if (rc < 0) return fail(records, cursor->partition, rc);
     if (rc == 1) sherd_parity_mark_shed(records->parity, cursor->partition, record);
     return rc;
+}
+
+int sherd_records_next_of_hash(struct sherd_records *records, const struct sherd_store_key *cursor,
+                               struct sherd_store_key *key, struct sherd_record *record)
+{
+    struct sherd_store *store = sherd_stores_of(records->stores, cursor->partition);
+    const uint64_t hash = cursor->hash;
+    int rc = store->ops->next_of_hash
+                 ? store->ops->next_of_hash(store, cursor, key, record)
+                 : store->ops->next(store, cursor->partition, cursor, false, key, record);
+
+    if (rc < 0) return fail(records, cursor->partition, rc);
+    if (rc == 0 || key->hash != hash) return 0;
+    sherd_parity_mark_shed(records->parity, cursor->partition, record);
+    return 1;
+}
+
+void sherd_records_ask_for(struct sherd_records *records, uint16_t partition, uint64_t hash)
+{
+    struct sherd_store_key cursor = {.partition = partition, .hash = hash}, key;
+    struct sherd_record record;
+
+    if (sherd_stores_of(records->stores, partition)->is_impatient)
+        sherd_records_next_of_hash(records, &cursor, &key, &record);
+}
+
+bool sherd_records_begin_batch(struct sherd_records *records, bool *was_impatient)
+{
+    if (records->is_waiting && !records->must_end) return false;
+    *was_impatient = records->stores->main->is_impatient;
+    records->is_waiting = records->stores->main->is_impatient = false;
+    return true;
+}
+
+void sherd_records_end_batch(struct sherd_records *records, bool was_impatient)
+{
+    records->stores->main->is_impatient = was_impatient;
 }

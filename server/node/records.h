@@ -64,7 +64,9 @@ struct sherd_records {
     struct sherd_work_queues *queues;
     struct sherd_counters *counters;
 
-    int broken; /* negative errno: the store cannot be read any more */
+    int broken;      /* negative errno: the store cannot be read any more */
+    bool is_waiting; /* a read has returned -EINPROGRESS (store.h); its caller resets this */
+    bool must_end;   /* the request in hand has been parked too often */
     struct sherd_damage damage;
     struct sherd_suspicion suspicion;
     struct sherd_dirty dirty[SHERD_PARTITIONS]; /* server/service/mirror begins and ends them */
@@ -82,6 +84,17 @@ int sherd_records_load(struct sherd_records *records, const struct sherd_store_k
                        bool with_shards, struct sherd_record *record);
 int sherd_records_next(struct sherd_records *records, const struct sherd_store_key *cursor,
                        bool with_shards, struct sherd_store_key *key, struct sherd_record *record);
+
+/* As next() without shards, but only among the keys with the cursor's hash. */
+int sherd_records_next_of_hash(struct sherd_records *records, const struct sherd_store_key *cursor,
+                               struct sherd_store_key *key, struct sherd_record *record);
+
+/* For a request that cannot be repeated once it has changed something. It first asks for all of its
+ * hashes. If they are in memory, or it must end, it is served between the other two calls, where
+ * reads wait for the disk if they have to. Beginning returns false if it is to be parked. */
+void sherd_records_ask_for(struct sherd_records *records, uint16_t partition, uint64_t hash);
+bool sherd_records_begin_batch(struct sherd_records *records, bool *was_impatient);
+void sherd_records_end_batch(struct sherd_records *records, bool was_impatient);
 
 /* As apply(), strip() and expire() of store.h. -EBUSY: the partition is frozen for a hand-over. */
 int sherd_records_apply(struct sherd_records *records, const struct sherd_store_key *key,

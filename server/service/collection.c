@@ -35,20 +35,38 @@ static size_t serve_keys(struct sherd_key_requests *k, const struct sherd_reques
     return count;
 }
 
+static void ask_for_keys(struct sherd_key_requests *k, const struct sherd_request *batch)
+{
+    struct sherd_request r;
+
+    for (size_t at = 0, i = 0; i < SHERD_BATCH_KEYS_MAX && sherd_collect_next(batch, &at, &r);
+         i++) {
+        sherd_key_requests_place(k, &r);
+        if (r.partition == batch->partition)
+            sherd_records_ask_for(k->records, r.partition, r.key_hash);
+    }
+}
+
 void sherd_collection_serve(struct sherd_key_requests *k, const struct sherd_request *batch,
                             struct sherd_router_reply *reply)
 {
     const struct sherd_store *store = sherd_stores_of(k->stores, batch->partition);
     uint8_t body[SHERD_VERDICTS_AT + SHERD_BATCH_KEYS_MAX];
     struct sherd_answer a = {.kind = SHERD_PAGE, .epoch = batch->epoch};
-    size_t count;
+    bool was_impatient;
 
-    if (store->ops->fault(store) < 0 ||
-        !sherd_collect_begin(&k->partitions->states[batch->partition], batch)) {
+    if (store->is_impatient) ask_for_keys(k, batch);
+    if (!sherd_records_begin_batch(k->records, &was_impatient)) return;
+
+    bool has_begun = store->ops->fault(store) == 0 &&
+                     sherd_collect_begin(&k->partitions->states[batch->partition], batch);
+    size_t count = has_begun ? serve_keys(k, batch, body + SHERD_VERDICTS_AT, reply) : 0;
+
+    sherd_records_end_batch(k->records, was_impatient);
+    if (!has_begun) {
         sherd_replies_add_small(k->replies, batch, SHERD_NACK, SHERD_REASON_NONE, reply);
         return;
     }
-    count = serve_keys(k, batch, body + SHERD_VERDICTS_AT, reply);
     sherd_metadata_keep_floor(k->metadata, batch->partition);
     if (batch->kind == SHERD_FORGET) {
         sherd_replies_add_small(k->replies, batch, SHERD_ACK, SHERD_REASON_NONE, reply);

@@ -215,7 +215,7 @@ static int load_record(struct sherd_key_requests *k, const struct sherd_request 
 
     if (rc < 0 || record->count == 0) return rc;
     if (store->unreadable != 0) source->flags |= SHERD_ANSWER_DAMAGED;
-    if (hot && sends)
+    if (hot && sends && store->seen <= store->durable)
         sherd_hot_offer(hot, key, record, store->ops->frame(store, record->entries[0].handle));
     if (r->kind != SHERD_READ || (r->flags & SHERD_CHECK) == 0) return 0;
     hot = sherd_stores_hot(k->stores, r->partition);
@@ -406,14 +406,6 @@ void sherd_key_requests_serve(struct sherd_key_requests *k, struct sherd_request
     }
 }
 
-/* For a request that will be refused the disk is not to read megabytes. */
-static bool will_load_shards(const struct sherd_key_requests *k, const struct sherd_request *r,
-                             const struct sherd_router_reply *reply)
-{
-    return must_load_shards(k, r) && fits_reply(k, r, reply) &&
-           sherd_partitions_check_request(k->partitions, r) == SHERD_REASON_NONE;
-}
-
 /* 0: there is no map yet, which has the seed. */
 static uint64_t hash_of(const struct sherd_key_requests *k, struct sherd_bytes key)
 {
@@ -423,13 +415,11 @@ static uint64_t hash_of(const struct sherd_key_requests *k, struct sherd_bytes k
 }
 
 void sherd_key_requests_locate(const struct sherd_key_requests *k, struct sherd_request *group,
-                               size_t count, const struct sherd_router_reply *reply)
+                               size_t count)
 {
-    const struct sherd_request *requests[SHERD_SERVICE_GROUP];
-    struct sherd_store_key keys[SHERD_SERVICE_GROUP], memory_keys[SHERD_SERVICE_GROUP];
-    static const bool unchecked[SHERD_SERVICE_GROUP];
-    bool with_shards[SHERD_SERVICE_GROUP];
-    size_t found = 0, in_memory = 0;
+    struct sherd_store *stores[] = {k->stores->main, k->stores->tiers.memory};
+    struct sherd_store_key keys[2][SHERD_SERVICE_GROUP];
+    size_t counts[2] = {};
 
     for (struct sherd_request *r = group; r < group + count; r++) {
         if (r->key.size == 0 || r->kind == SHERD_LIST || r->kind == SHERD_LIST_ORDERED) continue;
@@ -439,20 +429,13 @@ void sherd_key_requests_locate(const struct sherd_key_requests *k, struct sherd_
         if (r->partition >= k->partitions->count) continue;
         __builtin_prefetch(&k->partitions->states[r->partition].floor);
         __builtin_prefetch(&k->partitions->states[r->partition].holders);
-        if (k->stores->tiers.is_in_memory[r->partition]) {
-            memory_keys[in_memory++] = (struct sherd_store_key){r->partition, r->key_hash, r->key};
-            continue;
-        }
-        requests[found] = r;
-        keys[found] = (struct sherd_store_key){r->partition, r->key_hash, r->key};
-        if (!hot_for(k, r) || !sherd_hot_has(hot_for(k, r), &keys[found])) found++;
+
+        bool tier = k->stores->tiers.is_in_memory[r->partition];
+
+        keys[tier][counts[tier]++] = (struct sherd_store_key){r->partition, r->key_hash, r->key};
     }
-    for (size_t i = 0; i < found; i++) /* only now: the states are on their way */
-        with_shards[i] = will_load_shards(k, requests[i], reply);
-    if (found > 0) k->stores->main->ops->expect(k->stores->main, keys, with_shards, found);
-    if (in_memory > 0)
-        k->stores->tiers.memory->ops->expect(k->stores->tiers.memory, memory_keys, unchecked,
-                                             in_memory);
+    for (size_t tier = 0; tier < 2; tier++)
+        if (counts[tier] > 0) stores[tier]->ops->expect(stores[tier], keys[tier], counts[tier]);
 }
 
 void sherd_key_requests_place(const struct sherd_key_requests *k, struct sherd_request *r)

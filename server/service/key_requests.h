@@ -61,7 +61,7 @@ struct sherd_requester {
 /* Sets key_hash (0 before the first map) of at most SHERD_SERVICE_GROUP requests before they are
  * served, and has the stores prefetch what they will need. */
 void sherd_key_requests_locate(const struct sherd_key_requests *k, struct sherd_request *group,
-                               size_t count, const struct sherd_router_reply *reply);
+                               size_t count);
 
 /* Sets the partition of one request, just before it is served. A SEAL before it in the group may
  * have brought other namespaces, or the seed of the hash. */

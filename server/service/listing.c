@@ -133,6 +133,15 @@ static bool put_stand_in(const struct sherd_listing *l, uint64_t above, uint64_t
     return false;
 }
 
+/* Ends a page behind the last key that was looked at, since the disk has yet to give the next. A page
+ * that has not moved the reader's cursor waits for that instead. */
+static void end_early(struct sherd_listing *l, const struct sherd_store_key *last, bool is_visible,
+                      uint64_t seen_hash, struct sherd_writer_buffer *out)
+{
+    if (is_visible ? put_item(out, last->key, NULL, 0) : put_stand_in(l, seen_hash, last->hash, out))
+        l->records->is_waiting = false;
+}
+
 /* Appends to what *out has. */
 static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
                       const struct sherd_rights *rights, struct sherd_writer_buffer *out,
@@ -148,6 +157,8 @@ static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
     unsigned visits = 0, visits_max = visits_max_of(r, is_busy);
     struct sherd_slice slice = sherd_listing_take_slice(l);
     uint64_t seen_hash; /* of the last key that the reader may see */
+    uint8_t last[SHERD_KEY_BYTES_MAX];
+    bool is_visible = false, wanted = false;
     int rc;
 
     if (is_busy) a->flags |= SHERD_ANSWER_BUSY;
@@ -157,9 +168,10 @@ static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
         cursor.hash = sherd_hash_key(l->partitions->cluster, r->key.data, r->key.size);
     seen_hash = cursor.hash;
     while ((rc = sherd_records_next(l->records, &cursor, loads, &key, &record)) == 1) {
-        bool is_visible = sherd_rights_may_see(rights, key.key);
-        bool wanted = is_visible && is_wanted(r, &key, &record);
+        is_visible = sherd_rights_may_see(rights, key.key);
+        wanted = is_visible && is_wanted(r, &key, &record);
         cursor = key;
+        if (store->is_impatient) cursor.key.data = memcpy(last, key.key.data, key.key.size);
         if (is_visible) seen_hash = key.hash;
         if (wanted) {
             if (!sherd_listing_show(l, &key, &record)) return;
@@ -176,6 +188,11 @@ static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
         return;
     }
     if (rc == 0) a->flags |= SHERD_ANSWER_END;
+    if (rc != -EINPROGRESS || visits == 0) return;
+    if (wanted)
+        l->records->is_waiting = false;
+    else
+        end_early(l, &cursor, is_visible, seen_hash, out);
 }
 
 /* Shards are not copied twice: their page is written just where it will be in the reply, once the
@@ -219,9 +236,8 @@ static int put_keys_of(struct sherd_listing *l, const struct sherd_queue_item *i
     struct sherd_record record;
     int found = 0, rc;
 
-    while ((rc = sherd_records_next(l->records, &cursor, false, &key, &record)) == 1 &&
-           key.hash <= item->hash) {
-        if (key.hash == item->hash && is_meant(&record, item->ballot)) {
+    while ((rc = sherd_records_next_of_hash(l->records, &cursor, &key, &record)) == 1) {
+        if (is_meant(&record, item->ballot)) {
             trim_shards(&record, false);
             if (!put_item(page, key.key, record.entries, record.count)) return -ENOMEM;
             found++;
@@ -229,6 +245,16 @@ static int put_keys_of(struct sherd_listing *l, const struct sherd_queue_item *i
         cursor = key;
     }
     return rc < 0 ? rc : found;
+}
+
+/* If the disk has yet to give an item's records, the item waits in its queue, and not the page. */
+static bool is_put_back(struct sherd_listing *l, struct sherd_queue *q, struct sherd_queue_item item)
+{
+    if (!l->records->is_waiting) return false;
+    l->records->is_waiting = false;
+    item.due_ms = l->clock->now_ms + 1;
+    sherd_queue_push(q, item);
+    return true;
 }
 
 static void list_queue(struct sherd_listing *l, struct sherd_queue *q, uint32_t limit,
@@ -245,6 +271,7 @@ static void list_queue(struct sherd_listing *l, struct sherd_queue *q, uint32_t 
         }
         if (sherd_work_queues_is_decided(l->queues, &item)) continue;
         int found = put_keys_of(l, &item, page);
+        if (is_put_back(l, q, item)) continue;
         if (found < 0 || (found > 0 && !sherd_ballot_is_zero(item.ballot))) {
             item.is_again = true;
             item.due_ms = l->clock->now_ms + UNDECIDED_AGAIN_MS; /* until it is decided */
@@ -261,9 +288,7 @@ static bool put_chosen(struct sherd_listing *l, const struct sherd_queue_item *i
     struct sherd_store_key cursor = {.partition = item->partition, .hash = item->hash}, key;
     struct sherd_record record;
 
-    if (sherd_records_next(l->records, &cursor, false, &key, &record) != 1 ||
-        key.hash != item->hash)
-        return true;
+    if (sherd_records_next_of_hash(l->records, &cursor, &key, &record) != 1) return true;
     for (uint8_t i = 0; i < record.count; i++) {
         struct sherd_entry *e = &record.entries[i];
         if (!e->committed || !sherd_ballot_equal(e->version, item->ballot)) continue;
@@ -285,6 +310,7 @@ static void list_chosen(struct sherd_listing *l, struct sherd_queue *q, uint32_t
             return;
         }
         if (!put_chosen(l, &item)) return;
+        is_put_back(l, q, item);
     }
 }
 
@@ -296,13 +322,13 @@ static bool put_tombstones_of(struct sherd_listing *l, const struct sherd_queue_
     struct sherd_record record;
     struct sherd_entry tombstone;
 
-    while (sherd_records_next(l->records, &cursor, false, &key, &record) == 1 &&
-           key.hash == item->hash) {
+    while (sherd_records_next_of_hash(l->records, &cursor, &key, &record) == 1) {
         if (sherd_collect_is_due(key.key, &record, time_ms, &tombstone) &&
             !put_item(&l->page, key.key, &tombstone, 1))
             return false;
         cursor = key;
     }
+    is_put_back(l, &l->queues->dead, *item);
     return true;
 }
 
@@ -362,7 +388,8 @@ static void list_dead(struct sherd_listing *l, uint32_t limit, struct sherd_answ
     }
     while (done < count)
         sherd_queue_push(q, items[done++]);
-    if (q->count == 0) a->flags |= SHERD_ANSWER_END;
+    if (q->count == 0 || (l->page.size == 0 && sherd_queue_at(q, 0)->due_ms > l->clock->now_ms))
+        a->flags |= SHERD_ANSWER_END;
     free(items);
 }
 

@@ -1,5 +1,6 @@
 #include "server/service/range_digest.h"
 
+#include <errno.h>
 #include <sherd/ecc.h>
 
 #include "coord/base/bytes.h"
@@ -114,6 +115,11 @@ size_t sherd_range_digest(struct sherd_records *records, const struct sherd_requ
         digest.count += mark != 0;
         digest.records++;
         cursor = key;
+    }
+    if (rc == -EINPROGRESS && digest.records > 0) { /* the records of one hash come together */
+        records->is_waiting = false;
+        digest.last = cursor.hash;
+        rc = 0;
     }
     return rc < 0 ? 0 : sherd_digest_encode(&digest, out);
 }

@@ -55,6 +55,7 @@ void sherd_replies_add(struct sherd_replies *replies, const struct sherd_request
                        struct sherd_router_reply *reply)
 {
     if (r->id == 0) return; /* COMMIT, FORGET: nobody waits */
+    if (replies->is_waiting && *replies->is_waiting) return;
     if (is_too_large(r, a, reply)) {
         replies->counters->reply_full++;
         make_small(replies, r, SHERD_NACK, SHERD_REASON_FULL, a);

@@ -12,6 +12,8 @@ struct sherd_replies {
     const struct sherd_partitions *partitions;
     struct sherd_local_clock *clock;
     struct sherd_counters *counters;
+    const bool
+        *is_waiting; /* then the request in hand is parked, and gets no answer; may be null */
 };
 
 /* Begins a message of answers. False: no memory. */

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "coord/base/bytes.h"
 #include "coord/base/cluster_time.h"
@@ -51,8 +52,11 @@ static void on_seal(struct sherd_requests *q, const struct sherd_request *r,
 static void on_ping(struct sherd_requests *q, const struct sherd_request *r,
                     struct sherd_router_reply *reply)
 {
+    enum { SLOW_COMMIT_US = 200000 };
+    bool is_slow = q->metadata->stores->main->commit_us > SLOW_COMMIT_US;
     uint8_t body[SHERD_PONG_BODY_BYTES];
     struct sherd_answer a = {.kind = SHERD_PONG,
+                             .flags = is_slow ? SHERD_ANSWER_BUSY : 0,
                              .epoch = atomic_load(&q->signals->busy_percent),
                              .body = sherd_pong_body(q->clock->own_ms, body)};
 
@@ -309,6 +313,52 @@ static void on_node_request(struct sherd_requests *q, const struct sherd_request
     }
     q->counters->bad_request++;
     sherd_replies_add_small(q->replies, r, SHERD_NACK, SHERD_REASON_BAD, reply);
+}
+
+enum sherd_lane sherd_requests_lane_of(const struct sherd_requests *q, struct sherd_request *r)
+{
+    struct sherd_store *store = q->metadata->stores->main;
+
+    if (!store->is_impatient) return SHERD_LANE_MEMORY;
+    switch (r->kind) {
+    case SHERD_PREPARE:
+    case SHERD_PROMISE:
+    case SHERD_READ:
+    case SHERD_SETTLE:
+    case SHERD_RECALL:
+    case SHERD_COMMIT:
+    case SHERD_ABORT:
+    case SHERD_INSERT:
+    case SHERD_SHED:
+    case SHERD_DISCARD:
+    case SHERD_UPLOADED: sherd_key_requests_place(q->keys, r); break;
+    case SHERD_CONFIRM:
+    case SHERD_FORGET:
+    case SHERD_MIRROR: break;
+    case SHERD_LIST:
+        if (!names_partition(r)) return SHERD_LANE_MEMORY;
+        break;
+    case SHERD_LIST_ORDERED: return SHERD_LANE_SETTLED;
+    case SHERD_SEAL:
+    case SHERD_RELEASE: return SHERD_LANE_COMMIT;
+    default: return SHERD_LANE_MEMORY;
+    }
+    if (r->partition >= q->partitions->count || sherd_stores_of(q->metadata->stores, r->partition) != store)
+        return SHERD_LANE_MEMORY;
+    if (r->kind == SHERD_READ &&
+        store->ops->is_durable(store, &(struct sherd_store_key){r->partition, r->key_hash, r->key}))
+        return SHERD_LANE_SETTLED;
+    return SHERD_LANE_COMMIT;
+}
+
+/* The background thread's lists only say where to look. The operations that follow read again. */
+uint64_t sherd_requests_group_of(const struct sherd_requests *q, const struct sherd_request *r,
+                                 enum sherd_lane lane)
+{
+    uint64_t seen = q->metadata->stores->main->seen;
+
+    if (lane == SHERD_LANE_MEMORY) return r->kind == SHERD_LIST ? 0 : seen;
+    return MAX(seen, sherd_metadata_group_of(q->metadata, r->partition));
 }
 
 void sherd_requests_deny(struct sherd_requests *q, const struct sherd_request *r,

@@ -18,6 +18,7 @@
 #include "server/service/replies.h"
 #include "server/service/stats.h"
 #include "server/service/usage/activity.h"
+#include "server/service/waiting/outgoing.h"
 #include "server/upkeep/load.h"
 
 struct sherd_requests {
@@ -51,5 +52,13 @@ bool sherd_requests_admit(struct sherd_requests *q, const struct sherd_request *
 void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r,
                           const struct sherd_rights *rights, bool is_local, zmq_msg_t *frame,
                           struct sherd_router_reply *reply);
+
+/* The reply that a request's answer goes into, so that it waits no longer than it must. */
+enum sherd_lane sherd_requests_lane_of(const struct sherd_requests *q, struct sherd_request *r);
+
+/* After it was served: the last group of the disk's changes that its answer depends on. The store's
+ * `seen` must have been zero before. */
+uint64_t sherd_requests_group_of(const struct sherd_requests *q, const struct sherd_request *r,
+                                 enum sherd_lane lane);
 
 #endif

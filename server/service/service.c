@@ -21,33 +21,25 @@
 #include "server/node/rollback.h"
 #include "server/service/credit.h"
 #include "server/service/mirror/mirror.h"
+#include "server/service/waiting/parking.h"
 #include "server/service/raft_requests.h"
 #include "server/service/relayed/origin_requests.h"
 #include "server/service/requests.h"
-#include "server/service/turn_limit.h"
 #include "server/upkeep/scan.h"
 #include "server/upkeep/tuning.h"
 
 enum {
-    TURN_MESSAGES = 128,           /* of a turn: bounds the latency of answers, shares one sync */
-    TURN_MESSAGES_MAX = 384,       /* ... where a sync takes longer than they do */
+    TURN_MESSAGES = 128, /* of a turn, which bounds the latency of answers */
+    TURN_BYTES = 4 << 20,
+    RELEASED_MAX = 256,            /* replies a turn, whose changes have become durable */
     PREFAULT_BYTES_MIN = 64 << 10, /* in a turn, while the heap grows */
     DRAIN_MS = 1000,
-    /* Larger buffers are given back after use. Only the first few of a turn are used often; each of
-       the others would stay as large as it once was. */
-    REPLIES_KEPT = 2,
-    REPLY_BYTES_KEPT = 1 << 20,
-    RARE_REPLY_BYTES_KEPT = 8 << 10,
-    LONG_TURN_BYTES_MAX = 2 << 20, /* more would make its sync longer, too */
+    STALLED_US = 1000000,    /* a commit that takes so long keeps no large value in memory waiting */
+    DEAD_DISK_US = 20000000, /* ... and with one that takes so long, the node counts as down */
+    TRIES_MAX = 16,
 };
 
-_Static_assert(TURN_MESSAGES_MAX <= SHERD_ROUTER_SEND_HWM / 2, "all may answer one client");
-
-struct sherd_pending_reply {
-    void *socket;
-    zmq_msg_t identity;
-    struct sherd_router_reply reply;
-};
+static_assert(TURN_MESSAGES + RELEASED_MAX <= SHERD_ROUTER_SEND_HWM / 2, "all may answer one client");
 
 /* A ROUTER. To look into one takes two system calls, so it is done only where there is a reason. */
 struct sherd_service_socket {
@@ -98,13 +90,12 @@ struct sherd_service {
 
     /* The turn. */
     struct sherd_router_message in;
-    struct sherd_pending_reply pending[TURN_MESSAGES_MAX];
-    size_t reply_count;
-    size_t reply_bytes;     /* of those that go through TCP */
-    uint64_t turn_bytes_in; /* the counter `bytes_in` when this turn began */
-    uint64_t sync_us;       /* what the last one's sync took */
-    uint64_t turns_us;      /* what all turns have taken */
-    struct sherd_turn_limit turn_limit;
+    struct sherd_outgoing outgoing;
+    struct sherd_parking parking;
+    uint64_t turn_bytes_in;      /* the counter `bytes_in` when this turn began */
+    uint64_t turns_us;           /* what all turns have taken */
+    uint64_t scan_ticket;        /* that the background scan waits for; 0: none */
+    bool has_work;               /* the next turn is not to wait for a message */
 };
 
 static int watch(struct sherd_service *s, struct sherd_service_socket *socket)
@@ -132,6 +123,10 @@ static int open_sockets(struct sherd_service *s, void *zmq_context)
     s->epoll = epoll_create1(EPOLL_CLOEXEC);
     rc = s->epoll < 0 ? -errno : watch(s, &s->tcp);
     if (rc == 0) rc = watch(s, &s->inproc);
+    if (rc == 0 && s->node.stores.main->ops->step &&
+        epoll_ctl(s->epoll, EPOLL_CTL_ADD, s->node.stores.main->fd,
+                  &(struct epoll_event){.events = EPOLLIN}) < 0)
+        rc = -errno;
     if (rc < 0) log_error("epoll: %s", strerror(-rc));
     return rc;
 }
@@ -187,6 +182,7 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
         .partitions = &s->node.partitions,
         .clock = &s->node.clock,
         .counters = &s->node.counters,
+        .is_waiting = &s->node.records.is_waiting,
     };
     s->listing = (struct sherd_listing){
         .clock = &s->node.clock,
@@ -308,6 +304,7 @@ static void fit_credit(struct sherd_service *s)
 {
     s->credit.window = s->budget.window;
     s->credit.grants.bytes_max = s->budget.spare;
+    s->outgoing.held_bytes_max = s->parking.bytes_max = s->budget.spare;
 }
 
 /* Opens the stores, and sets what depends on the budget or on what they hold. */
@@ -322,6 +319,7 @@ static int open_node(struct sherd_service *s)
         log_error("no memory left");
         return -ENOMEM;
     }
+    s->outgoing.unread = s->unread;
     rc = sherd_local_node_open(&s->node, s->conf, s->access->credential, s->budget.bytes);
     if (rc < 0) return rc;
     sherd_caches_fit(&s->caches);
@@ -354,6 +352,8 @@ int sherd_service_open(const struct sherd_conf *conf, struct sherd_access *acces
     init_upkeep(s, signals);
     init_requests(s, conf, progress, signals);
     init_mirror(s);
+    sherd_outgoing_init(&s->outgoing, &s->replies);
+    sherd_parking_init(&s->parking);
     rc = open_node(s);
     if (rc == 0) rc = open_sockets(s, zmq_context);
     if (rc < 0) {
@@ -361,6 +361,7 @@ int sherd_service_open(const struct sherd_conf *conf, struct sherd_access *acces
         return rc;
     }
     init_relayed(s);
+    s->node.stores.main->is_impatient = s->node.stores.main->ops->step != nullptr;
     s->node.clock.now_ms = s->node.clock.started_ms =
         sherd_clock_now_us() / 1000; /* the store may have taken long */
     *out = s;
@@ -401,8 +402,8 @@ void sherd_service_close(struct sherd_service *s)
     if (s->tcp.router) zmq_close(s->tcp.router);
     if (s->inproc.router) zmq_close(s->inproc.router);
     if (s->epoll >= 0) close(s->epoll);
-    for (size_t i = 0; i < TURN_MESSAGES_MAX; i++)
-        sherd_router_reply_fini(&s->pending[i].reply);
+    sherd_outgoing_fini(&s->outgoing);
+    sherd_parking_fini(&s->parking);
     sherd_router_message_fini(&s->in);
     sherd_unread_free(s->unread);
     sherd_mirror_fini(&s->mirror);
@@ -423,15 +424,22 @@ static zmq_msg_t *frame_of(struct sherd_service *s, const struct sherd_request *
     return &s->in.frames[r->shard_frame];
 }
 
+static struct sherd_router_reply *reply_at_once(struct sherd_service *s)
+{
+    struct sherd_outgoing_reply *r = sherd_outgoing_lane(&s->outgoing, SHERD_LANE_MEMORY);
+
+    return r ? &r->reply : nullptr;
+}
+
 /* A message of another session, or for another life of this node: nothing of it is carried out, and
  * every request in it is told so (which proves to a writer that this node never held it). */
-static void refuse_session(struct sherd_service *s, struct sherd_wire_reader *in,
-                           struct sherd_router_reply *reply)
+static void refuse_session(struct sherd_service *s, struct sherd_wire_reader *in)
 {
+    struct sherd_router_reply *reply = reply_at_once(s);
     struct sherd_request r;
 
     s->node.counters.unknown_session++;
-    while (sherd_wire_next_request(in, &r) == 0) {
+    while (reply && sherd_wire_next_request(in, &r) == 0) {
         struct sherd_answer a;
         memset(&a, 0, offsetof(struct sherd_answer, entries));
         a.body = (struct sherd_bytes){NULL, 0};
@@ -453,31 +461,64 @@ static bool needs_incarnation(const struct sherd_request *r)
     return r->kind == SHERD_PREPARE || r->kind == SHERD_INSERT;
 }
 
-static void serve_record(struct sherd_service *s, struct sherd_request *r,
-                         const struct sherd_envelope *e, const struct sherd_rights *rights,
-                         bool is_local, struct sherd_router_reply *reply)
+static void dispatch(struct sherd_service *s, struct sherd_request *r, const struct sherd_caller *from,
+                     const struct sherd_rights *rights, struct sherd_router_reply *reply)
 {
+    bool is_local = from->is_local;
+
     if (!sherd_requests_admit(&s->requests, r, rights, reply)) return;
-    if (e->incarnation == 0 && needs_incarnation(r))
+    if (from->incarnation == 0 && needs_incarnation(r))
         s->node.counters.bad_request++;
     else if (r->kind == SHERD_QUEUE && !is_local)
-        sherd_contention_queue(&s->contention, r, e->session, &s->in.identity, reply);
+        sherd_contention_queue(&s->contention, r, from->session, from->identity, reply);
     else if (r->kind == SHERD_RAFT && !is_local)
-        sherd_raft_requests_serve(&s->raft, r, e->session, &s->in, reply);
+        sherd_raft_requests_serve(&s->raft, r, from->session, &s->in, reply);
     else if (r->kind == SHERD_ORIGIN && !is_local)
-        sherd_origin_requests_serve(&s->origin, r, e->session, &s->in, reply);
+        sherd_origin_requests_serve(&s->origin, r, from->session, &s->in, reply);
     else if (r->kind == SHERD_MIRROR)
         sherd_mirror_serve(&s->mirror, r, is_local, reply);
     else if (r->kind == SHERD_RESERVE && !is_local)
-        sherd_credit_reserve(&s->credit, e->session, r->since, rights->role >= SHERD_ROLE_WRITER,
+        sherd_credit_reserve(&s->credit, from->session, r->since, rights->role >= SHERD_ROLE_WRITER,
                              &s->in);
     else
         sherd_requests_serve(&s->requests, r, rights, is_local, frame_of(s, r), reply);
 }
 
+/* Returns false if the request has to wait for the disk, and is to be served again. */
+static bool serve(struct sherd_service *s, struct sherd_request *r, const struct sherd_caller *from,
+                  const struct sherd_rights *rights, enum sherd_lane lane)
+{
+    struct sherd_outgoing_reply *out = sherd_outgoing_lane(&s->outgoing, lane);
+    struct sherd_store *store = s->node.stores.main;
+    const uint64_t requests = s->node.counters.requests;
+
+    if (!out) return true;
+    store->seen = 0;
+    dispatch(s, r, from, rights, &out->reply);
+    if (s->node.records.is_waiting) {
+        s->node.records.is_waiting = false;
+        s->node.counters.requests = requests;
+        return false;
+    }
+    if (r->id != 0 && store->is_impatient)
+        out->group = MAX(out->group, sherd_requests_group_of(&s->requests, r, lane));
+    return true;
+}
+
+static void serve_or_park(struct sherd_service *s, struct sherd_request *r,
+                          const struct sherd_caller *from, const struct sherd_rights *rights)
+{
+    enum sherd_lane lane = sherd_requests_lane_of(&s->requests, r);
+    bool is_behind = lane != SHERD_LANE_MEMORY && sherd_parking_is_behind(&s->parking, r);
+
+    if (!is_behind && serve(s, r, from, rights, lane)) return;
+    if (!sherd_parking_add(&s->parking, r, from, rights, is_behind ? 0 : s->node.stores.main->ticket,
+                           s->node.clock.now_ms))
+        s->node.counters.answers_dropped++;
+}
+
 static void serve_records(struct sherd_service *s, struct sherd_wire_reader *in,
-                          const struct sherd_envelope *e, const struct sherd_rights *rights,
-                          bool is_local, struct sherd_router_reply *reply)
+                          const struct sherd_caller *from, const struct sherd_rights *rights)
 {
     struct sherd_request group[SHERD_SERVICE_GROUP];
     int rc = 0;
@@ -487,9 +528,9 @@ static void serve_records(struct sherd_service *s, struct sherd_wire_reader *in,
         while (count < SHERD_SERVICE_GROUP &&
                (rc = sherd_wire_next_request(in, &group[count])) == 0)
             count++;
-        sherd_key_requests_locate(&s->keys, group, count, reply);
+        sherd_key_requests_locate(&s->keys, group, count);
         for (size_t i = 0; i < count; i++)
-            serve_record(s, &group[i], e, rights, is_local, reply);
+            serve_or_park(s, &group[i], from, rights);
     }
     if (rc == -EBADMSG) s->node.counters.bad_message++;
 }
@@ -497,48 +538,43 @@ static void serve_records(struct sherd_service *s, struct sherd_wire_reader *in,
 /* Of a sender who is not revoked. Only writers make ballots, so only they move the node's clock. */
 static void serve_session(struct sherd_service *s, struct sherd_wire_reader *in,
                           const struct sherd_envelope *e, const struct sherd_rights *rights,
-                          bool is_local, struct sherd_router_reply *reply)
+                          struct sherd_caller *from)
 {
     struct sherd_bytes_reader key =
         sherd_bytes_read((struct sherd_bytes){rights->public_key, sizeof(rights->public_key)});
-    uint64_t owner = sherd_bytes_take_u64(&key), credit = 0;
+    uint64_t owner = sherd_bytes_take_u64(&key);
     enum sherd_session_verdict verdict = SHERD_SESSION_UNKNOWN;
 
     if (rights->role >= SHERD_ROLE_WRITER)
         sherd_hlc_merge(&s->node.clock.hlc, e->clock, s->node.clock.wall_ms);
     if (!is_for_another_life(s, e))
         verdict = sherd_sessions_check_for(&s->sessions, owner, e->session, e->number);
-    if (verdict == SHERD_SESSION_TAKE && !is_local)
-        credit = sherd_credit_take(&s->credit, e->session, &s->in);
-    if (!sherd_replies_begin(&s->replies, reply, e->session, credit)) return;
+    if (verdict == SHERD_SESSION_TAKE && !from->is_local)
+        from->credit = sherd_credit_take(&s->credit, e->session, &s->in);
     switch (verdict) {
     case SHERD_SESSION_REPEAT: s->node.counters.repeated++; break;
-    case SHERD_SESSION_UNKNOWN: refuse_session(s, in, reply); break;
-    case SHERD_SESSION_TAKE: serve_records(s, in, e, rights, is_local, reply); break;
+    case SHERD_SESSION_UNKNOWN: refuse_session(s, in); break;
+    case SHERD_SESSION_TAKE: serve_records(s, in, from, rights); break;
     }
 }
 
 /* A revoked sender gets no session and no credit, and moves no clock. */
 static void deny_message(struct sherd_service *s, struct sherd_wire_reader *in,
-                         const struct sherd_envelope *e, const struct sherd_rights *rights,
-                         struct sherd_router_reply *reply)
+                         const struct sherd_rights *rights)
 {
+    struct sherd_router_reply *reply = reply_at_once(s);
     struct sherd_request r;
 
-    if (!sherd_replies_begin(&s->replies, reply, e->session, 0)) return;
-    while (sherd_wire_next_request(in, &r) == 0)
+    while (reply && sherd_wire_next_request(in, &r) == 0)
         sherd_requests_deny(&s->requests, &r, rights, reply);
 }
 
-/* Serves the message in s->in; its answers wait in s->pending until the store is synced. */
+/* Serves the message in s->in. */
 static void serve_message(struct sherd_service *s, void *socket)
 {
-    struct sherd_pending_reply *pending = &s->pending[s->reply_count];
     struct sherd_wire_reader in;
     struct sherd_envelope e;
     const struct sherd_rights *rights = &sherd_all_rights;
-    bool is_local = socket == s->inproc.router;
-    int connection = sherd_router_connection(&s->in);
 
     s->node.counters.messages++;
     if (sherd_wire_open(&in, s->in.views, s->in.frame_count, &e) < 0 || e.type != SHERD_REQUESTS) {
@@ -546,26 +582,23 @@ static void serve_message(struct sherd_service *s, void *socket)
         sherd_versions_answer(socket, &s->in);
         return;
     }
-    if (!is_local)
+
+    struct sherd_caller from = {.socket = socket,
+                                .identity = &s->in.identity,
+                                .connection = sherd_router_connection(&s->in),
+                                .session = e.session,
+                                .incarnation = e.incarnation,
+                                .is_local = socket == s->inproc.router};
+
+    if (!from.is_local)
         rights = sherd_guard_identify(&s->guard, &s->in, &s->node.partitions.namespaces,
                                       s->node.partitions.hash);
-    pending->reply.count = 0; /* in case there is no memory to begin it */
-    pending->reply.allowance = sherd_unread_allowance(s->unread, connection);
+    sherd_outgoing_begin(&s->outgoing, &from);
     if (rights->role == SHERD_ROLE_NONE)
-        deny_message(s, &in, &e, rights, &pending->reply);
+        deny_message(s, &in, rights);
     else
-        serve_session(s, &in, &e, rights, is_local, &pending->reply);
-    if (pending->reply.count == 0) return;
-    if (!sherd_unread_add(s->unread, connection, &pending->reply)) {
-        s->node.counters.answers_dropped++;
-        sherd_router_reply_fini(&pending->reply);
-        return;
-    }
-    pending->socket = socket;
-    zmq_msg_init(&pending->identity);
-    zmq_msg_move(&pending->identity, &s->in.identity);
-    s->reply_count++;
-    if (!is_local) s->reply_bytes += sherd_router_reply_bytes(&pending->reply);
+        serve_session(s, &in, &e, rights, &from);
+    sherd_outgoing_end(&s->outgoing, s->node.stores.main->durable);
 }
 
 static uint64_t turn_bytes(const struct sherd_service *s)
@@ -573,16 +606,43 @@ static uint64_t turn_bytes(const struct sherd_service *s)
     return s->node.counters.bytes_in - s->turn_bytes_in;
 }
 
-/* With a slow disk, so many messages a sync would be all that a node can do for clients which send
- * few writes in each. So a turn may go on for as long as the last sync took. */
 static bool has_room_in_turn(const struct sherd_service *s, size_t messages)
 {
-    if (s->reply_bytes > s->budget.spare) return false;
-    if (turn_bytes(s) >= sherd_turn_limit_bytes(&s->turn_limit)) return false;
-    if (messages < TURN_MESSAGES) return true;
-    return messages < TURN_MESSAGES_MAX && s->sync_us < SHERD_TURN_SYNC_US_MAX &&
-           turn_bytes(s) < LONG_TURN_BYTES_MAX &&
-           sherd_clock_now_us() - s->node.clock.now_us < s->sync_us;
+    return MAX(s->outgoing.ready_count, messages) < TURN_MESSAGES &&
+           s->outgoing.ready_bytes <= s->budget.spare && turn_bytes(s) < TURN_BYTES;
+}
+
+/* Neighbours of one session share their replies. */
+static enum sherd_parking_result serve_parked(void *context, struct sherd_parked *parked)
+{
+    struct sherd_service *s = context;
+    const struct sherd_caller *from = &parked->sender, *last = s->outgoing.sender;
+
+    if (last && (last->session != from->session || last->connection != from->connection ||
+                 sherd_outgoing_is_full(&s->outgoing)))
+        sherd_outgoing_end(&s->outgoing, s->node.stores.main->durable);
+    if (!has_room_in_turn(s, 0)) return SHERD_PARKING_STOP;
+    if (!s->outgoing.sender) sherd_outgoing_begin(&s->outgoing, from);
+    s->node.records.must_end = parked->tries >= TRIES_MAX;
+
+    bool is_served = serve(s, &parked->request, from, &parked->rights,
+                           sherd_requests_lane_of(&s->requests, &parked->request));
+
+    s->node.records.must_end = false;
+    return is_served ? SHERD_PARKING_SERVED : SHERD_PARKING_AGAIN;
+}
+
+static void resume_parked(struct sherd_service *s)
+{
+    struct sherd_parked_list done = TAILQ_HEAD_INITIALIZER(done);
+
+    if (s->parking.count == 0) return;
+    s->node.records.is_waiting = false;
+    s->has_work |= sherd_parking_resume(&s->parking, s->node.stores.main, s->node.clock.now_ms,
+                                        serve_parked, s, &done);
+    sherd_outgoing_end(&s->outgoing, s->node.stores.main->durable);
+    s->has_work |= !TAILQ_EMPTY(&done); /* they may have changed something */
+    sherd_parking_free(&done);
 }
 
 /* Takes what has arrived on one socket, up to the turn's bound. >= 0: how many; negative errno: the
@@ -593,7 +653,7 @@ static int take_messages(struct sherd_service *s, const struct sherd_service_soc
     int taken = 0;
 
     if (!from->may_have_messages) return 0;
-    while (has_room_in_turn(s, MAX(s->reply_count, (size_t)taken))) {
+    while (has_room_in_turn(s, (size_t)taken)) {
         int rc = sherd_router_receive(socket, &s->in);
         if (rc == -EAGAIN) break;
         taken++;
@@ -607,26 +667,6 @@ static int take_messages(struct sherd_service *s, const struct sherd_service_soc
         serve_message(s, socket);
     }
     return taken;
-}
-
-/* `sure`: what the answers say is as durable as the store promises; else they are thrown away. */
-static void end_replies(struct sherd_service *s, bool sure)
-{
-    for (size_t i = 0; i < s->reply_count; i++) {
-        struct sherd_pending_reply *p = &s->pending[i];
-        size_t bytes = p->socket == s->tcp.router ? sherd_router_reply_bytes(&p->reply) : 0;
-        size_t kept = i < REPLIES_KEPT ? REPLY_BYTES_KEPT : RARE_REPLY_BYTES_KEPT;
-        bool sent = sure && sherd_router_send(p->socket, &p->identity, &p->reply) == 0;
-        if (sent)
-            s->node.counters.bytes_out += bytes;
-        else
-            s->node.counters.answers_dropped++;
-        zmq_msg_close(&p->identity);
-        /* One that was not sent still has its shards. */
-        if (!sent || p->reply.buffer.capacity > kept || i >= TURN_MESSAGES)
-            sherd_router_reply_fini(&p->reply);
-    }
-    s->reply_count = s->reply_bytes = 0;
 }
 
 static void sample_context(struct sherd_service *s)
@@ -646,11 +686,19 @@ static void sample_context(struct sherd_service *s)
     atomic_store(&s->signals->full_percent, strain.full_percent);
 }
 
+static void scan(struct sherd_service *s)
+{
+    sherd_scan_step(&s->scan);
+    s->scan_ticket = s->node.records.is_waiting ? s->node.stores.main->ticket : 0;
+}
+
 static void tick(struct sherd_service *s)
 {
-    if (s->node.clock.now_ms < s->tick_ms) return;
+    const struct sherd_store *store = s->node.stores.main;
+
     s->tick_ms = s->node.clock.now_ms + SHERD_TICK_MS;
-    atomic_fetch_add(&s->signals->ticks, 1);
+    if (store->commit_us < DEAD_DISK_US || store->ops->fault(store) != -EBUSY)
+        atomic_fetch_add(&s->signals->ticks, 1);
     atomic_store(&s->signals->is_serving, sherd_load_is_busy(&s->load, s->node.clock.now_ms));
     if (sherd_context_is_due(&s->context, s->node.clock.now_us)) sample_context(s);
     if (sherd_bulletin_is_wanted(&s->signals->stats))
@@ -664,8 +712,23 @@ static void tick(struct sherd_service *s)
     sherd_partitions_tick(&s->node.partitions, s->node.clock.now_ms);
     sherd_mirror_tick(&s->mirror);
     sherd_meter_tick(&s->meter);
-    sherd_scan_step(&s->scan);
-    sherd_scrub_step(&s->scrub);
+    scan(s);
+    sherd_scrub_tick(&s->scrub);
+}
+
+/* What it changes shares the commit of this turn's requests. */
+static void do_upkeep(struct sherd_service *s)
+{
+    const struct sherd_store *store = s->node.stores.main;
+
+    if (sherd_tuning_follow(&s->tuning)) fit_credit(s);
+    sherd_budget_fit(&s->budget);
+    sherd_eviction_relieve(&s->eviction);
+    if (s->node.clock.now_ms >= s->tick_ms)
+        tick(s);
+    else if (s->scan_ticket != 0 && store->ops->has_fetched(store, s->scan_ticket))
+        scan(s);
+    s->has_work |= sherd_scrub_step(&s->scrub);
 }
 
 /* Said when it begins and when it is over, not each turn. */
@@ -691,15 +754,15 @@ static void report_deletion(struct sherd_service *s)
     s->has_told_deletion = s->node.stores.main->is_deleted;
 }
 
-/* Everything of this turn, or nothing of it, becomes durable; only then may anyone hear of it. */
-static int sync_turn(struct sherd_service *s)
+/* Has the store write what was changed, and learns what has become durable. */
+static int commit(struct sherd_service *s, bool waits)
 {
-    uint64_t began_us = sherd_clock_now_us();
-    int rc = sherd_metadata_sync(&s->node.metadata);
+    const struct sherd_store *store = s->node.stores.main;
+    const uint64_t durable = store->durable;
+    int rc = waits ? sherd_metadata_sync(&s->node.metadata)
+                   : sherd_metadata_step(&s->node.metadata, s->outgoing.awaited);
 
-    s->sync_us = sherd_clock_now_us() - began_us;
-    end_replies(s, rc == 0);
-    sherd_turn_limit_note(&s->turn_limit, turn_bytes(s), s->sync_us);
+    if (rc < 0) sherd_outgoing_drop(&s->outgoing, durable);
     if (rc == -ENOTRECOVERABLE) {
         log_error("what the disk has can be trusted no more: this server ends; when it is started "
                   "again it is rebuilt from the others");
@@ -707,14 +770,36 @@ static int sync_turn(struct sherd_service *s)
     }
     report_refusal(s);
     report_deletion(s);
-    sherd_indexer_step(&s->node.indexer, rc == 0);
-    if (rc == 0) return 0;
-    s->node.counters.store_fault++;
-    sherd_changes_reset(&s->changes);
-    sherd_history_clear(&s->contention.history);
-    rc = sherd_metadata_restore(&s->node.metadata);
-    sherd_caches_fit(&s->caches);
-    return rc < 0 ? rc : 0;
+    if (rc < 0) {
+        s->node.counters.store_fault++;
+        sherd_changes_reset(&s->changes);
+        sherd_history_clear(&s->contention.history);
+
+        int restored = sherd_metadata_restore(&s->node.metadata);
+
+        sherd_caches_fit(&s->caches);
+        if (restored < 0) return restored;
+    }
+    s->has_work |= store->has_work;
+    sherd_indexer_step(&s->node.indexer, rc < 0);
+    return 0;
+}
+
+static void send_replies(struct sherd_service *s)
+{
+    s->has_work |= sherd_outgoing_release(&s->outgoing, s->node.stores.main->durable, RELEASED_MAX);
+    if (sherd_outgoing_send(&s->outgoing)) /* which may swallow the news of a message */
+        s->tcp.may_have_messages = s->inproc.may_have_messages = true;
+}
+
+/* Large values wait with their senders while the disk is behind, but not for one that stands still:
+ * they may be for the memory tier. */
+static bool may_grant(const struct sherd_service *s)
+{
+    const struct sherd_store *store = s->node.stores.main;
+
+    return store->commit_us >= STALLED_US ||
+           (!store->is_behind && s->parking.bytes <= s->parking.bytes_max);
 }
 
 /* One turn. >= 0: how many messages it served; negative errno: socket or store are broken. */
@@ -727,17 +812,19 @@ static int turn(struct sherd_service *s)
         s->node.clock.now_ms >= atomic_load(&s->node.clock.signals->read_lease_until_ms);
     sherd_listing_begin_turn(&s->listing);
     s->turn_bytes_in = s->node.counters.bytes_in;
+    s->has_work = s->node.records.is_waiting = false;
     local = take_messages(s, &s->inproc);
     tcp = local < 0 ? local : take_messages(s, &s->tcp);
     if (tcp < 0) return tcp;
-    if (sherd_tuning_follow(&s->tuning)) fit_credit(s);
-    sherd_budget_fit(&s->budget);
-    sherd_eviction_relieve(&s->eviction);
-    tick(s); /* what it changes shares the sync */
-    rc = s->node.records.broken < 0 ? s->node.records.broken : sync_turn(s);
+    do_upkeep(s);
+    rc = s->node.records.broken < 0 ? s->node.records.broken : commit(s, false);
     if (rc < 0) return rc;
+    send_replies(s);
+    resume_parked(s);
+    if (s->outgoing.ready_count > 0) send_replies(s);
+    s->node.records.is_waiting = false;
     /* Sending may swallow the news of a message. */
-    if (sherd_credit_grant(&s->credit, s->tcp.router)) s->tcp.may_have_messages = true;
+    if (may_grant(s) && sherd_credit_grant(&s->credit, s->tcp.router)) s->tcp.may_have_messages = true;
     if (sherd_contention_hand_out_turns(&s->contention, s->tcp.router))
         s->tcp.may_have_messages = true;
     if (sherd_raft_requests_step(&s->raft)) s->tcp.may_have_messages = true;
@@ -764,13 +851,13 @@ static void look_again(struct sherd_service_socket *socket)
 /* Also while one socket is busy the other is heard of. */
 static void await_messages(struct sherd_service *s, int wait_ms)
 {
-    struct epoll_event events[3];
+    struct epoll_event events[4];
     int count;
 
     look_again(&s->tcp);
     look_again(&s->inproc);
-    if (s->tcp.may_have_messages || s->inproc.may_have_messages) wait_ms = 0;
-    count = epoll_wait(s->epoll, events, 3, wait_ms);
+    if (s->tcp.may_have_messages || s->inproc.may_have_messages || s->has_work) wait_ms = 0;
+    count = epoll_wait(s->epoll, events, 4, wait_ms);
     for (int i = 0; i < count; i++) {
         struct sherd_service_socket *socket = events[i].data.ptr; /* NULL: there are results */
         if (socket) socket->may_have_messages = true;
@@ -791,6 +878,19 @@ static void remain_as_witness(struct sherd_service *s, const atomic_bool *stop)
         await_messages(s, SHERD_TICK_MS);
 }
 
+/* What was served is kept, and answered. */
+static int finish(struct sherd_service *s)
+{
+    int rc = commit(s, true);
+
+    do {
+        s->has_work = false;
+        send_replies(s);
+    } while (rc == 0 && s->has_work);
+    s->node.stores.main->is_impatient = false;
+    return rc;
+}
+
 int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
 {
     uint64_t drain_until_ms = 0;
@@ -808,7 +908,7 @@ int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
         bool stops = (*stop && !sherd_origin_requests_delay_stop(&s->origin)) ||
                      atomic_load(&s->signals->is_removed);
         if (stops && drain_until_ms == 0) drain_until_ms = s->node.clock.now_ms + DRAIN_MS;
-        if (stops && (served == 0 || s->node.clock.now_ms >= drain_until_ms)) return 0;
+        if (stops && (served == 0 || s->node.clock.now_ms >= drain_until_ms)) return finish(s);
         await_messages(s, stops ? 0 : SHERD_TICK_MS);
     }
     log_error("the service stops: %s", strerror(-served));

@@ -166,7 +166,8 @@ static json_t *counters_json(const struct sherd_node_stats *s)
 
 static json_t *scrub_json(const struct sherd_node_stats *s)
 {
-    return json_pack("{s:o,s:o,s:o,s:o}", "rounds", number(s->scrub->rounds), "bytes",
+    return json_pack("{s:o,s:o,s:o,s:o,s:o}", "rounds", number(s->scrub->rounds), "covered_ms",
+                     number(sherd_scrub_covered_ms(s->scrub)), "bytes",
                      number(s->scrub->bytes), "compared",
                      number(atomic_load(&s->progress->compared)), "differed",
                      number(atomic_load(&s->progress->differed)));

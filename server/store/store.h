@@ -9,9 +9,10 @@
  * Keys of one partition have an order, the same on every node: by the hash of the key as a number,
  * then by the key's bytes (memcmp, then the shorter first). LIST pages depend on it.
  *
- * A durable store keeps what was changed before a sync() that returned 0, and, of what came after
- * it, nothing. Whatever it cannot keep (no space, an I/O error) it refuses from then on, fault()
- * says why, and goes on answering load() and next() if it can; it tries again by itself. */
+ * A store on disk makes its changes durable in numbered groups, each whole or not at all. Whatever
+ * it cannot keep (no space, an I/O error) it refuses from then on, fault() says why, and goes on
+ * answering load() and next() if it can; it tries again by itself. Its owner may let it wait for the
+ * disk, and call sync(); or set `is_impatient`, and call step(). */
 #ifndef SHERD_SERVER_STORE_STORE_H
 #define SHERD_SERVER_STORE_STORE_H
 
@@ -27,7 +28,27 @@
 #include "server/store/summary.h"
 
 /* What a node remembers beside its records, each note one piece of bytes (node_state.h). */
-enum sherd_store_note { SHERD_NOTE_NODE, SHERD_NOTE_MAP, SHERD_NOTES };
+enum sherd_store_note {
+    SHERD_NOTE_NODE,
+    SHERD_NOTE_MAP,
+    SHERD_NOTE_ORDER, /* what its ordered keys are complete for (server/node/index/indexer.h) */
+    SHERD_NOTE_SCRUB, /* the store's own */
+    SHERD_NOTES,
+};
+
+/* A position among the expiries of a store on disk. All zero is before the first. */
+struct sherd_store_expiry {
+    uint64_t expires_ms, hash;
+    uint32_t generation;
+    uint16_t partition;
+};
+
+enum sherd_store_finding : uint8_t {
+    SHERD_STORE_INTACT,
+    SHERD_STORE_SUSPECT, /* load the records of this partition and hash with their shards */
+    SHERD_STORE_LATER,   /* it cannot go on now */
+    SHERD_STORE_DONE,    /* a round has ended, or there is nothing to search */
+};
 
 struct sherd_store_shards {
     uint64_t count, bytes;
@@ -77,12 +98,26 @@ struct sherd_store {
     /* Set when it was opened: bit p: what it had of partition p was damaged, and cannot be read,
      * until drop_partition(). */
     uint8_t forgotten[SHERD_PARTITIONS / 8];
-    /* Likewise: records of partition p may name shards that are gone; `damaged` says which, when
-     * they are read. */
-    uint8_t lacking[SHERD_PARTITIONS / 8];
-    /* Somebody has deleted its file: it serves on, but nothing outlives the process. */
-    bool is_deleted;
-    bool was_mended; /* when it was opened */
+
+    /* The rest is of a store on disk, and zero in memory. */
+
+    /* The owner's. A read that needs the disk then starts a fetch, sets `ticket`, and returns
+     * -EINPROGRESS. It is to be repeated once has_fetched() says so. */
+    bool is_impatient;
+    uint64_t ticket;
+    /* Each read and change raises this to the last group that it depends on. The owner resets it. */
+    uint64_t seen;
+    int fd; /* readable when step() has something to do */
+
+    /* As of the last step() or sync(). */
+    uint64_t open;        /* the group that takes changes now */
+    uint64_t durable;     /* all groups up to this one are durable, or were undone */
+    uint64_t commit_us;   /* what the last group took, or the one in flight has taken if that is more */
+    uint64_t scrubbed_ms; /* wall clock: when a round of scrub() last ended; 0: never */
+    bool is_behind;       /* much waits to be written */
+    bool has_work;        /* step() should be called again soon */
+    bool is_deleted;      /* somebody has deleted its files: nothing outlives the process */
+    bool has_lost_order;  /* some ordered keys were damaged; the owner resets this */
 };
 
 /* For load() and next() with shards: sets `damaged`, and takes those shards out of the record. */
@@ -155,8 +190,8 @@ struct sherd_store_ops {
     int (*save)(struct sherd_store *s, enum sherd_store_note note, struct sherd_bytes bytes);
     struct sherd_bytes (*fetch)(struct sherd_store *s, enum sherd_store_note note);
 
-    /* Makes everything since the last sync() durable; called once a turn, also when there was
-     * nothing. Negative errno: all of that is undone, notes too, and no answer that tells of it may
+    /* Makes all changes durable, and does some upkeep. Negative errno: all that were not yet
+     * durable are undone, notes too, and no answer that tells of them may
      * leave; -ENOTRECOVERABLE: nothing can be read any more, either. On disk, what was undone may
      * be back after the next open, unless a later sync() has succeeded with changes. In memory:
      * closes gaps. */
@@ -165,11 +200,8 @@ struct sherd_store_ops {
     /* 0, or the negative errno for which changes are refused at present. */
     int (*fault)(const struct sherd_store *s);
 
-    /* These keys will be loaded, keys[i] as with_shards[i] says: what they lead to is fetched for
-     * all of them at once, from memory or from the disk. Views stay valid. It may wait for the
-     * disk; if it finds that the store cannot be read any more, the next call says so. */
-    void (*expect)(struct sherd_store *s, const struct sherd_store_key *keys,
-                   const bool *with_shards, size_t count);
+    /* These keys will be loaded: the processor fetches what they lead to for all of them at once. */
+    void (*expect)(struct sherd_store *s, const struct sherd_store_key *keys, size_t count);
 
     /* False: no entry whose ballot has this clock is undecided. */
     bool (*has_undecided)(const struct sherd_store *s, uint64_t clock);
@@ -177,15 +209,48 @@ struct sherd_store_ops {
     /* The part of stats.shards and stats.shard_bytes that is of this partition. */
     struct sherd_store_shards (*shards)(const struct sherd_store *s, uint16_t partition);
 
-    /* Changes max_bytes of a store on disk. What is there stays. NULL: it has no files. */
+    /* The next ones are for stores on disk; NULL: this one has none of them. */
+
+    /* As sync(), but it waits for nothing; call it once a turn. It begins to write the open group
+     * if that is `awaited`, or has grown old or large. */
+    int (*step)(struct sherd_store *s, uint64_t awaited);
+
+    bool (*has_fetched)(const struct sherd_store *s, uint64_t ticket);
+
+    /* Whether a load of the key would show nothing that may be undone. */
+    bool (*is_durable)(struct sherd_store *s, const struct sherd_store_key *key);
+
+    /* As next() without shards, but only among the keys that have the cursor's hash. */
+    int (*next_of_hash)(struct sherd_store *s, const struct sherd_store_key *cursor,
+                        struct sherd_store_key *key, struct sherd_record *out);
+
+    /* A set of keys in the order of their bytes, which changes in the same groups as the records.
+     * An undo may leave a key in it. A seek finds the first key that is not below `from`, as a view
+     * that lasts until the next call, and returns 1, 0 if there is none, or an error as load(). */
+    int (*order)(struct sherd_store *s, struct sherd_bytes key, bool is_there);
+    int (*seek_ordered)(struct sherd_store *s, struct sherd_bytes from, struct sherd_bytes *out);
+
+    /* Moves *at to the next hash that has a value which expires by `until_ms`. Returns as a seek. */
+    int (*next_expiry)(struct sherd_store *s, uint64_t until_ms, struct sherd_store_expiry *at);
+
+    /* Checks the next shard in the order of the disk, and adds what it has passed to *bytes. */
+    enum sherd_store_finding (*scrub)(struct sherd_store *s, uint64_t *bytes,
+                                      struct sherd_store_key *out);
+
+    /* Looks at one more hash, while the store knows of missing bytes and not whose they are. */
+    enum sherd_store_finding (*search)(struct sherd_store *s, struct sherd_store_key *out);
+
+    /* These change max_bytes and memory_bytes of its configuration. What is there stays. If the
+     * memory `is_shared` with values, the store takes about half as much. */
     void (*limit_files)(struct sherd_store *s, uint64_t max_bytes);
+    void (*limit_memory)(struct sherd_store *s, uint64_t memory_bytes, bool is_shared);
 
     /* A number that changes whenever records of the partition change other than by apply() and
-     * strip(): when it is dropped, or a sync() fails. NULL in a store in memory. */
+     * strip(): when it is dropped, or changes are undone. */
     uint64_t (*generation)(const struct sherd_store *s, uint16_t partition);
 
     /* Gives the summary of a partition without reading its records. Returns false if the partition
-     * is damaged. NULL in a store in memory, whose writes would pay for it. */
+     * is damaged. In memory, writes would pay too much for it. */
     bool (*summary)(const struct sherd_store *s, uint16_t partition, struct sherd_summary *out);
 
     /* The next five are for stores in memory; NULL: this one has none of them. */
@@ -212,22 +277,26 @@ struct sherd_store_ops {
  * it (at most 64 MiB) is the reserve. 0 or -ENOMEM. */
 int sherd_store_memory_open(uint64_t bytes_max, struct sherd_store **out);
 
-struct sherd_store_lmdb_config {
+struct sherd_store_disk_config {
     const char *directory; /* made if it is not there, with those above it */
-    uint32_t sync_ms;      /* 0: each sync() reaches the disk. Else at least that often, and what a
+    uint32_t sync_ms;      /* 0: each group reaches the disk. Else at least that often, and what a
                               process that ends without close() leaves behind is damaged */
     uint64_t max_bytes;    /* for all of its files together; 0: only the file system limits them */
+    uint64_t memory_bytes; /* of the whole process, of which it takes up to a third; 0: 1 GiB */
+    /* If it is set, it is shown the notes of an existing store before any file is changed. A
+     * negative errno refuses the store, and becomes the result of opening it. */
+    int (*admit)(void *context, const struct sherd_bytes notes[SHERD_NOTES]);
+    void *context;
 };
 
-/* On disk (server/store/lmdb/lmdb.h). Opening reads everything but the shards, and upgrades an
- * older format. 0, -EBUSY:
- * another process has it, -EUCLEAN: what is there is damaged, and nothing of it can be saved,
- * -EOWNERDEAD: it was open with a `sync_ms`, and not closed: what it lacks nobody knows,
- * -EPROTONOSUPPORT: it or the LMDB library is of another format, -EIDRM: its file `identity` is
- * missing or cut short, or negative errno of the file system, which never says -EOWNERDEAD. */
-int sherd_store_lmdb_open(const struct sherd_store_lmdb_config *config, struct sherd_store **out);
+/* On disk (server/store/disk/engine.h). Opening replays the end of the log, or upgrades an earlier
+ * format. 0, -EBUSY: another process has it, -EUCLEAN: it is damaged, and nothing of it can be
+ * saved, -EOWNERDEAD: it was open with a `sync_ms`, and not closed: what it lacks nobody knows,
+ * -EPROTONOSUPPORT: it is of another format, -EIDRM: its file `identity` is missing or cut short,
+ * or negative errno of the file system, which never says -EOWNERDEAD. */
+int sherd_store_disk_open(const struct sherd_store_disk_config *config, struct sherd_store **out);
 
 /* Removes a store that is not open. 0, or negative errno. */
-int sherd_store_lmdb_remove(const char *directory);
+int sherd_store_disk_remove(const char *directory);
 
 #endif

@@ -37,8 +37,7 @@ enum {
     COPIED_BYTES_MAX = 1 << 20, /* far below SHERD_ANSWERS_BYTES_MAX */
 };
 
-/* What `ulimit -v` leaves for the heap, and for the map of a store on disk. Beyond it libzmq
- * aborts. */
+/* What `ulimit -v` leaves for the heap. Beyond it libzmq aborts. */
 static uint64_t limit_of_addresses(void)
 {
     struct rlimit limit;
@@ -194,6 +193,8 @@ void sherd_budget_fit(struct sherd_budget *b)
     }
     atomic_store(&b->signals->lately_size, b->lately.value);
     if (sherd_hot_is_used(b->stores->tiers.hot)) memory = b->stores->tiers.memory;
+    if (b->stores->main->ops->limit_memory)
+        b->stores->main->ops->limit_memory(b->stores->main, b->bytes, memory != NULL);
     resident = release(b, memory, traffic);
     if (memory)
         limit_store(b, memory, resident);

@@ -1,5 +1,6 @@
 #include "server/upkeep/scan.h"
 
+#include <errno.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -231,7 +232,7 @@ static void advance(struct sherd_scan *scan, struct sherd_scan_cursor *cursor,
         int rc = covers(scan, cursor, cursor->at.partition)
                      ? sherd_records_next(scan->records, &cursor->at, false, &key, &record)
                      : 0;
-        if (rc < 0) return; /* here again, in the next tick */
+        if (rc < 0) return; /* here again, in the next step */
         if (rc == 0) {
             cursor->at.partition = (uint16_t)((cursor->at.partition + 1) % scan->partitions->count);
             cursor->at.key.size = 0;
@@ -266,9 +267,11 @@ static bool tidy_queued(struct sherd_scan *scan, const struct sherd_queue_item *
     struct sherd_record record;
 
     if (scan->partitions->states[item->partition].incarnation == 0 ||
-        sherd_records_next(scan->records, &cursor, false, &key, &record) != 1 ||
-        key.hash != item->hash || record.count != 0)
+        sherd_records_next_of_hash(scan->records, &cursor, &key, &record) != 1 || record.count != 0) {
+        if (scan->records->is_waiting) sherd_queue_push(&scan->queues->bounds, *item);
+        scan->records->is_waiting = false;
         return true;
+    }
     key.key.data = memcpy(name, key.key.data, key.key.size);
     tidy(scan, &key, &record, item->ballot);
     return has_room_to_change(sherd_stores_of(scan->stores, item->partition));
@@ -293,8 +296,47 @@ static void tidy_due(struct sherd_scan *scan)
     }
 }
 
+/* Returns false if the disk has yet to give the records. */
+static bool visit_expired(struct sherd_scan *scan, const struct sherd_store_expiry *expiry)
+{
+    struct sherd_scan_cursor *cursor = &scan->expired;
+    struct sherd_store_key key;
+    struct sherd_record record;
+    int rc;
+
+    cursor->at = (struct sherd_store_key){.partition = expiry->partition, .hash = expiry->hash};
+    if (expiry->partition >= scan->partitions->count ||
+        sherd_stores_is_in_memory(scan->stores, expiry->partition))
+        return true;
+    while ((rc = sherd_records_next_of_hash(scan->records, &cursor->at, &key, &record)) == 1) {
+        cursor->at.key = (struct sherd_bytes){memcpy(cursor->key, key.key.data, key.key.size), key.key.size};
+        if (!strip_expired(scan, &cursor->at, &record)) visit(scan, cursor, &record);
+    }
+    return rc != -EINPROGRESS;
+}
+
+/* Visits the values on disk that have expired `age_ms` ago, each once. */
+static void follow_expiries(struct sherd_scan *scan, struct sherd_store_expiry *at, uint32_t age_ms)
+{
+    struct sherd_store *store = scan->stores->main;
+    struct sherd_slice slice = sherd_slice_of(store, SHERD_SLICE_US / 2);
+    uint64_t time_ms = MIN(scan->clock->wall_ms, sherd_local_clock_cluster_ms(scan->clock));
+    const struct sherd_queue *dead = &scan->queues->dead;
+
+    if (at->expires_ms > time_ms) *at = (struct sherd_store_expiry){}; /* the clock was set back */
+    while (dead->count < dead->count_max / 2 && has_room_to_change(store) && !sherd_slice_is_over(slice)) {
+        struct sherd_store_expiry next = *at;
+        int rc = store->ops->next_expiry(store, time_ms - MIN(age_ms, time_ms), &next);
+
+        if (rc == -EINPROGRESS) scan->records->is_waiting = true;
+        if (rc != 1 || !visit_expired(scan, &next)) return;
+        *at = next;
+    }
+}
+
 void sherd_scan_step(struct sherd_scan *scan)
 {
+    scan->records->is_waiting = false;
     tidy_due(scan);
     if (scan->clock->skew.is_unknown) return;
     if (scan->stores->tiers.is_used) advance(scan, &scan->memory, scan->stores->tiers.memory);
@@ -303,5 +345,9 @@ void sherd_scan_step(struct sherd_scan *scan)
         scan->clock->now_ms >= scan->search_again_ms)
         begin_search(scan);
     if (scan->queues->is_searching) sherd_work_queues_continue_search(scan->queues);
+    if (scan->stores->main->ops->next_expiry) {
+        follow_expiries(scan, &scan->to_collect, SHERD_COLLECT_PAUSE_MS + OVERDUE_MS);
+        follow_expiries(scan, &scan->to_strip, SHERD_EXPIRED_GRACE_MS);
+    }
     advance(scan, &scan->main, scan->stores->main);
 }

@@ -42,7 +42,9 @@ struct sherd_scan {
     struct sherd_caches *caches;
 
     struct sherd_scan_cursor main, memory; /* of the main store, and of the memory tier beside it */
-    uint64_t search_again_ms;              /* no search for undecided entries begins before */
+    struct sherd_scan_cursor expired;      /* at the hash that one of the next two has reached */
+    struct sherd_store_expiry to_collect, to_strip; /* among the expiries of a store on disk */
+    uint64_t search_again_ms; /* no search for undecided entries begins before */
 };
 
 /* In each tick: does a bounded part of the scan. */

@@ -45,6 +45,7 @@ bool sherd_tuning_follow(struct sherd_tuning *t)
 {
     unsigned changed = sherd_effective_update(&t->settings, t->partitions);
 
+    t->scrub->follows_size = t->settings.of[SHERD_SETTING_SCRUB_RATE].source == SHERD_FROM_DEFAULT;
     if (changed == 0) return false;
     for (enum sherd_setting_id id = 0; id < SHERD_SETTINGS; id++)
         if (changed >> id & 1) apply(t, id, t->settings.of[id].value);

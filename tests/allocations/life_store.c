@@ -1,11 +1,8 @@
 /* life_store.c - what stores allocate: in memory, long after a key was written, a minute after it
  * expired; on disk, from the first opening to the next. */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <sherd/ecc.h>
@@ -142,27 +139,6 @@ static void grow(struct life *l, struct sherd_store *s, unsigned i)
 }
 
 /* One record of the file is not what was written, wherever it is. */
-static void damage(struct life *l, const char *directory)
-{
-    static const char name[] = "key-7";
-    char path[NODES_PATH_SIZE + 16], *data = MAP_FAILED, *at;
-    struct stat status;
-    int fd;
-
-    snprintf(path, sizeof(path), "%s/data", directory);
-    fd = open(path, O_RDWR | O_CLOEXEC);
-    if (fd >= 0 && fstat(fd, &status) == 0)
-        data = mmap(NULL, (size_t)status.st_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    if (fd >= 0) close(fd);
-    if (data == MAP_FAILED) {
-        life_fail(l, "the store cannot be damaged");
-        return;
-    }
-    for (at = data; (at = memmem(at, (size_t)(data + status.st_size - at), name, 5)) != NULL; at++)
-        at[4] = '8';
-    munmap(data, (size_t)status.st_size);
-}
-
 static void check(struct life *l, struct sherd_store *s, const bool kept[STORE_KEYS])
 {
     for (unsigned i = 0; i < STORE_KEYS; i++) {
@@ -206,9 +182,9 @@ static void compact(struct life *l, struct sherd_store *s)
 
 static struct sherd_store *open_durable(struct life *l, const char *directory)
 {
-    struct sherd_store_lmdb_config config = {.directory = directory};
+    struct sherd_store_disk_config config = {.directory = directory};
     struct sherd_store *s = NULL;
-    int rc = sherd_store_lmdb_open(&config, &s);
+    int rc = sherd_store_disk_open(&config, &s);
 
     life_note(l, rc, SHERD_OK);
     return rc == 0 ? s : NULL;
@@ -240,9 +216,6 @@ static void live_on_disk(struct life *l, const char *directory)
     if (s->ops->sync(s) < 0) life_fail(l, "a sync failed");
     compact(l, s);
     s->ops->close(s);
-    s = open_durable(l, directory); /* reads what has pages of its own */
-    if (s) s->ops->close(s);
-    damage(l, directory);
     s = open_durable(l, directory);
     if (s) s->ops->close(s);
 }
@@ -254,5 +227,5 @@ void life_store(struct life *l)
     live_in_memory(l);
     snprintf(directory, sizeof(directory), "%s/store", l->dir);
     live_on_disk(l, directory);
-    if (sherd_store_lmdb_remove(directory) < 0) life_fail(l, "the store cannot be removed");
+    if (sherd_store_disk_remove(directory) < 0) life_fail(l, "the store cannot be removed");
 }

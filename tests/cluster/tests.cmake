@@ -13,7 +13,7 @@ target_link_libraries(rot PRIVATE sherd_flags sherd_server_core)
 set(harness LINKS sherd_cluster_tests)
 foreach(tests IN ITEMS plain_tests release_tests)
   add_dependencies(${tests} sherd sherd_static sherd_node sherd_cli sherd_server sherd_gateway
-    sherd_bench sherd_manual io_fault rot other_lmdb uncertain)
+    sherd_bench sherd_manual io_fault rot uncertain)
 endforeach()
 
 # harness/
@@ -57,12 +57,13 @@ target_compile_definitions(test_cluster_disk PRIVATE
 add_dependencies(test_cluster_disk io_fault)
 set_property(TEST cluster.disk APPEND PROPERTY ENVIRONMENT ASAN_OPTIONS=verify_asan_link_order=0)
 sherd_add_script(cluster failing_disk TIMEOUT 400)
-sherd_add_script(cluster hung_disk TIMEOUT 400)
+sherd_add_script(cluster hung_disk PLAIN WAITS SECONDS 30 TIMEOUT 400)
 sherd_add_script(cluster no_room PLAIN WAITS SECONDS 17 TIMEOUT 400)
 sherd_add_script(cluster old_store PLAIN WAITS SECONDS 35 TIMEOUT 300)
 sherd_add_script(cluster own_disk PLAIN WAITS SECONDS 13)
 sherd_add_script(cluster power PLAIN SERIAL TIMEOUT 400)
 sherd_add_test(cluster restart BUSY SECONDS 10 LONG_ARGS --full ${harness})
+sherd_add_script(cluster slow_disk SECONDS 10)
 sherd_add_script(cluster slow_start PLAIN WAITS SECONDS 20 TIMEOUT 300)
 sherd_add_script(cluster upgrade)
 

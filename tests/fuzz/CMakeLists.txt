@@ -40,11 +40,10 @@ sherd_add_fuzz(keeper LINKS sherd_coord
   SOURCES ${PROJECT_SOURCE_DIR}/server/common/directory.c ${PROJECT_SOURCE_DIR}/server/lease/keeper_file.c
     ${PROJECT_SOURCE_DIR}/server/common/whole_file.c)
 set(server ${PROJECT_SOURCE_DIR}/server)
-sherd_sources(lmdb_sources ${server}/store/lmdb ${server}/store/lmdb/format)
-sherd_add_fuzz(store RUNS 1000
-  SOURCES ${lmdb_sources} ${server}/common/directory.c ${server}/common/guest.c
-    ${PROJECT_SOURCE_DIR}/client/base/clock.c
-  LINKS sherd_coord sherd_ecc PkgConfig::LMDB PkgConfig::ZMQ)
+sherd_sources(disk_sources ${server}/store/disk ${server}/store/disk/upkeep ${server}/store/disk/upgrade)
+sherd_add_fuzz(store RUNS 300
+  SOURCES ${disk_sources} ${server}/common/directory.c
+  LINKS sherd_client_core sherd_coord sherd_ecc PkgConfig::ROCKSDB PkgConfig::LZ4 PkgConfig::ZMQ PkgConfig::BSD)
 sherd_add_fuzz(conf SOURCES ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c
   ${PROJECT_SOURCE_DIR}/client/base/conf_settings.c
   LINKS sherd_coord PkgConfig::CONFUSE Threads::Threads
@@ -91,6 +90,6 @@ endforeach()
 
 # Writes the corpora: `fuzz_corpus tests/fuzz/corpus`, when a format has changed.
 add_executable(fuzz_corpus corpus.c corpus_store.c corpus_texts.c ../support/wire_messages.c
-  ${server}/store/lmdb/format/record.c)
+  ${server}/store/disk/record.c ${server}/store/disk/item.c)
 target_include_directories(fuzz_corpus PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(fuzz_corpus PRIVATE sherd_flags sherd_coord sherd_ecc PkgConfig::CMOCKA)
+target_link_libraries(fuzz_corpus PRIVATE sherd_flags sherd_coord sherd_ecc PkgConfig::LZ4 PkgConfig::CMOCKA)

@@ -1,8 +1,9 @@
-/* corpus_store.c - values of a durable store's database, and edits of its file: fuzz_store.c. */
-#include "server/store/lmdb/format/record.h"
+/* corpus_store.c - records of a store on disk, and changes in its log: fuzz_store.c. */
+#include "server/store/disk/item.h"
+#include "server/store/disk/record.h"
 #include "tests/fuzz/corpus.h"
 
-enum { WHAT = 1, EDITS = 2, BYTES_MAX = 4096 };
+enum { RECORDS = 0, CHANGES = 1, BYTES_MAX = 4096 };
 
 static const uint8_t shard[200] = {1, 2, 3};
 
@@ -49,25 +50,24 @@ static void write_value(const char *name, const unsigned *counts, size_t count)
     uint8_t out[BYTES_MAX], *at = out;
     char key[] = "k0";
 
-    at = sherd_bytes_put_u8(at, WHAT);
-    sherd_stored_db_key((struct sherd_stored_name){3, 1, 0x123456789}, at);
-    at += SHERD_STORED_DB_KEY_BYTES;
+    at = sherd_bytes_put_u8(at, RECORDS);
     for (size_t i = 0; i < count; i++) {
         at = put_record(at, key, counts[i]);
         key[1]++;
     }
-    at = sherd_bytes_put_u32(at, 0); /* the target sets it right */
     corpus_write("store", name, (struct sherd_bytes){out, (size_t)(at - out)});
 }
 
-static void write_edit(const char *name, uint16_t page, uint16_t place, uint8_t byte)
+static void write_change(const char *name, enum sherd_disk_kind kind, unsigned count)
 {
-    uint8_t out[16], *at = out;
+    uint8_t out[BYTES_MAX], records[BYTES_MAX / 2], key[SHERD_DISK_NAME_BYTES];
+    const struct sherd_disk_change change = {
+        sherd_disk_key(kind, (struct sherd_disk_name){3, 0, 0x123456789}, key),
+        {"", 0},
+        {records, (size_t)(put_record(records, "k0", count) - records)},
+    };
+    uint8_t *at = sherd_disk_change_put(sherd_bytes_put_u8(out, CHANGES), &change);
 
-    at = sherd_bytes_put_u8(at, EDITS);
-    at = sherd_bytes_put_u16(at, page);
-    at = sherd_bytes_put_u16(at, place);
-    at = sherd_bytes_put_u8(at, byte);
     corpus_write("store", name, (struct sherd_bytes){out, (size_t)(at - out)});
 }
 
@@ -78,10 +78,7 @@ void corpus_write_store(void)
     write_value("entries", (const unsigned[]){SHERD_ENTRIES_MAX}, 1);
     write_value("same-hash", (const unsigned[]){1, 0, 3}, 3);
     write_value("nothing", NULL, 0);
-    write_edit("edit-meta-flags", 0, 16 + 24 + 4, 0xff);
-    write_edit("edit-meta-number", 1, 16 + 24 + 96 + 8, 1);
-    write_edit("edit-page-flags", 9, 10, 3);
-    write_edit("edit-page-lower", 9, 12, 0xff);
-    write_edit("edit-page-upper", 10, 15, 0xff);
-    write_edit("edit-node", 11, 16, 0x10);
+    write_change("change-settled", SHERD_DISK_RECORDS, 1);
+    write_change("change-entries", SHERD_DISK_RECORDS, 3);
+    write_change("change-partition", SHERD_DISK_PARTITION, 0);
 }

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <time.h>
@@ -109,6 +108,19 @@ SHERD_API ssize_t pread(int fd, void *out, size_t size, off_t at)
     CALL(pread, fd, out, size, at);
 }
 
+/* The page cache has nothing of a disk whose reads are to fail. */
+SHERD_API ssize_t preadv2(int fd, const struct iovec *parts, int count, off_t at, int flags)
+{
+    if (!is_named("pread")) return NEXT(preadv2)(fd, parts, count, at, flags);
+
+    bool late = false;
+    int error = flags & RWF_NOWAIT ? EAGAIN : failure("pread", &late);
+
+    if (!error) return NEXT(preadv2)(fd, parts, count, at, flags);
+    errno = error;
+    return -1;
+}
+
 SHERD_API ssize_t pwrite(int fd, const void *data, size_t size, off_t at)
 {
     CALL(pwrite, fd, data, size, at);
@@ -139,7 +151,5 @@ SHERD_API int fsync(int fd)
     if (!is_file(fd) && read_fault(text) && strstr(text, "files")) return NEXT(fsync)(fd);
     CALL(fsync, fd);
 }
-
-SHERD_API int msync(void *at, size_t size, int flags) { CALL(msync, at, size, flags); }
 
 SHERD_API int ftruncate(int fd, off_t size) { CALL(ftruncate, fd, size); }

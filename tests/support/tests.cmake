@@ -7,8 +7,6 @@ sherd_add_support(sherd_fake_engine support/fake_engine.c support/fake_map.c
   ${PROJECT_SOURCE_DIR}/client/base/clock.c ${PROJECT_SOURCE_DIR}/client/base/log.c
   LINKS sherd_server_core PkgConfig::CMOCKA)
 sherd_add_support(sherd_store_model unit/server/store/store_model.c LINKS sherd_server_core PkgConfig::CMOCKA)
-sherd_add_support(sherd_lmdb_fixture unit/server/store/lmdb/lmdb_fixture.c unit/server/store/store_content.c
-  LINKS sherd_server_core PkgConfig::LMDB PkgConfig::CMOCKA)
 
 # These libraries are preloaded into other processes, so they have no sanitizer of their own.
 add_library(io_fault MODULE support/io_fault.c)
@@ -21,6 +19,3 @@ add_library(uncertain MODULE support/uncertain.c)
 target_compile_definitions(uncertain PRIVATE _GNU_SOURCE)
 target_include_directories(uncertain PRIVATE $<TARGET_PROPERTY:sherd,INTERFACE_INCLUDE_DIRECTORIES>)
 target_link_libraries(uncertain PRIVATE ${CMAKE_DL_LIBS})
-
-add_library(other_lmdb MODULE support/other_lmdb.c)
-target_include_directories(other_lmdb PRIVATE ${LMDB_INCLUDE_DIRS})

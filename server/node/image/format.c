@@ -5,7 +5,7 @@
 
 #include "coord/base/bytes.h"
 #include "server/node/node_state.h"
-#include "server/store/lmdb/format/record.h"
+#include "server/store/disk/record.h"
 
 enum {
     MAGIC = 0x6d696873, /* "shim" */

@@ -1,8 +1,9 @@
 /* indexer.h - makes the ordered index follow the map.
  *
  * It builds the index of a namespace that has become ordered by walking its records, and sweeps out
- * the keys of dropped partitions and of namespaces that are not ordered any more. It works only
- * between two turns, when what the stores show cannot be undone. */
+ * the keys of dropped partitions and of namespaces that are not ordered any more. A store on disk
+ * keeps a note of the namespaces that are ready, and of a sweep that is due, so a start builds
+ * nothing there. */
 #ifndef SHERD_SERVER_NODE_INDEX_INDEXER_H
 #define SHERD_SERVER_NODE_INDEX_INDEXER_H
 
@@ -20,9 +21,9 @@ struct sherd_index_sweep {
 struct sherd_indexer {
     struct sherd_records *records;
 
-    uint64_t map_hash;   /* of the map that it has followed */
-    uint64_t worked_us;  /* when its last slice ended */
-    uint64_t rebuild_ms; /* when a lost file is tried again; 0: none is lost */
+    uint64_t map_hash;  /* of the map that it has followed */
+    uint64_t worked_us; /* when its last slice ended */
+    bool is_unsaved;    /* the note may differ from what is so */
 
     bool has_build;  /* some namespace may be BUILDING */
     bool is_walking; /* the cursor is set, in the namespace at `place` */
@@ -34,11 +35,11 @@ struct sherd_indexer {
     struct sherd_index_sweep sweeps[2]; /* on disk, in memory */
 };
 
-/* Builds the whole index of stores that were just opened and synced. `budget_bytes` is the memory
- * of the process. */
-void sherd_indexer_open(struct sherd_indexer *x, uint64_t budget_bytes);
+/* For stores that were just opened and synced. Beside a disk it works for at most a second. */
+void sherd_indexer_open(struct sherd_indexer *x);
 
-/* After each sync of the stores, also one that failed. It takes a bounded share of the time. */
-void sherd_indexer_step(struct sherd_indexer *x, bool is_synced);
+/* After each step of the stores, also one that has undone changes. It takes a bounded share of the
+ * time. */
+void sherd_indexer_step(struct sherd_indexer *x, bool is_undone);
 
 #endif

@@ -22,6 +22,7 @@ struct page {
     struct sherd_writer_buffer *out;
     size_t limit;
     struct sherd_slice slice;
+    bool has_moved; /* then it ends where it would wait for the disk */
 };
 
 static int reserve(struct sherd_writer_buffer *out, size_t bytes)
@@ -59,21 +60,26 @@ static int put_hash(struct page *page, uint64_t hash)
     const struct sherd_store *store = sherd_stores_of(page->records->stores, page->partition);
     struct sherd_mirror_walk walk;
     struct sherd_mirror_item item;
+    size_t size = page->out->size;
     int rc;
 
     item.kind = SHERD_MIRROR_FIRST;
     item.hash = hash;
     sherd_mirror_walk_init(&walk, page->records, page->partition, hash);
-    while ((rc = sherd_mirror_walk_next(&walk, &item.record)) == 1 && walk.at.hash == hash) {
+    walk.stays_in_hash = true;
+    while ((rc = sherd_mirror_walk_next(&walk, &item.record)) == 1) {
         rc = sherd_records_load(page->records, &walk.at, true, &item.record);
         /* The disk may give this shard later, so the slot must not leave without it. */
         if (rc == 0 && store->unreadable != 0) rc = -EIO;
         item.key = walk.at.key;
         if (rc == 0) rc = put_item(page, &item);
-        if (rc < 0) return rc;
+        if (rc < 0) break;
         item.kind = SHERD_MIRROR_MORE;
     }
-    if (rc < 0) return rc;
+    if (rc < 0) {
+        page->out->size = size;
+        return rc;
+    }
     if (item.kind == SHERD_MIRROR_MORE) return 0;
     item.kind = SHERD_MIRROR_GONE;
     item.record.count = 0;
@@ -83,6 +89,15 @@ static int put_hash(struct page *page, uint64_t hash)
 static bool is_full(const struct page *page)
 {
     return page->out->size >= page->limit || sherd_slice_is_over(page->slice);
+}
+
+/* A page that waits for one shard of the disk will want the next ones too. */
+static void fetch_ahead(struct page *page, uint64_t from)
+{
+    struct sherd_store_key cursor = {.partition = page->partition, .hash = from}, key;
+    struct sherd_record record;
+
+    sherd_records_next(page->records, &cursor, true, &key, &record);
 }
 
 /* Merges the hashes of both sides, and adds those that differ. */
@@ -100,13 +115,19 @@ static int put_differences(struct page *page, const struct sherd_mirror_summary 
         if (found < 0) return found;
         if (found == 1 && mine.hash > theirs->last) found = 0;
         if (found == 0 && next == end) break;
-        *reached = found == 1 ? mine.hash : UINT64_MAX;
-        if (next < end && next->hash <= *reached) {
+
+        uint64_t hash = found == 1 ? mine.hash : UINT64_MAX;
+
+        if (next < end && next->hash <= hash) {
             is_same = found == 1 && next->hash == mine.hash && next->sum == mine.sum;
-            *reached = next++->hash;
+            hash = next++->hash;
         }
-        rc = is_same ? 0 : put_hash(page, *reached);
-        if (rc < 0 || *reached == theirs->last || is_full(page)) return rc;
+        rc = is_same ? 0 : put_hash(page, hash);
+        if (rc == -EINPROGRESS) fetch_ahead(page, hash);
+        if (rc < 0) return rc;
+        *reached = hash;
+        page->has_moved = true;
+        if (hash == theirs->last || is_full(page)) return 0;
     }
     *reached = theirs->last;
     return 0;
@@ -122,7 +143,7 @@ static int compare(struct page *page, const struct sherd_mirror_request *r,
     if (!sherd_mirror_take_summary(r->payload, r->from, &theirs)) return -EBADMSG;
     if (r->from != 0 && r->from - 1 != dirty->reached) return -ESTALE;
     rc = put_differences(page, &theirs, r->from, &reached);
-    dirty->reached = reached;
+    if (rc == 0 || page->has_moved) dirty->reached = reached;
     return rc;
 }
 
@@ -132,8 +153,11 @@ static int put_changes(struct page *page, struct sherd_dirty *dirty)
     int rc = 0;
 
     sherd_dirty_compact(dirty);
-    while (sherd_dirty_pop(dirty, &hash) && (rc = put_hash(page, hash)) == 0)
+    while (sherd_dirty_pop(dirty, &hash) && (rc = put_hash(page, hash)) == 0) {
+        page->has_moved = true;
         if (is_full(page)) break;
+    }
+    if (rc == -EINPROGRESS) sherd_dirty_add(dirty, hash);
     return rc;
 }
 
@@ -175,6 +199,11 @@ int sherd_mirror_source_serve(struct sherd_records *records, uint16_t partition,
     if (rc == 0) {
         out->size = SHERD_MIRROR_PAGE_BYTES;
         rc = r->step == SHERD_MIRROR_COMPARE ? compare(&page, r, dirty) : put_changes(&page, dirty);
+    }
+    if (rc == -EINPROGRESS) {
+        if (!page.has_moved) return rc;
+        records->is_waiting = false;
+        rc = 0;
     }
     /* Reading changes a record if it finds damage, and that may overflow the log. */
     if (rc == 0 && dirty->run != r->run) rc = -ESTALE;

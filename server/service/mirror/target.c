@@ -14,6 +14,10 @@ int sherd_mirror_target_summarize(struct sherd_records *records, uint16_t partit
     for (out->count = 0;; from = out->last + 1) {
         int rc = sherd_mirror_walk_digest(records, partition, from, &out->digests[out->count]);
 
+        if (rc == -EINPROGRESS && out->count > 0) {
+            records->is_waiting = false;
+            return 0;
+        }
         out->last = rc == 1 ? out->digests[out->count++].hash : UINT64_MAX;
         if (rc < 0) return rc;
         if (out->last == UINT64_MAX || out->count == SHERD_MIRROR_DIGESTS_MAX ||
@@ -76,7 +80,8 @@ static int remove_hash(struct sherd_records *records, uint16_t partition, uint64
     int rc;
 
     sherd_mirror_walk_init(&walk, records, partition, hash);
-    while ((rc = sherd_mirror_walk_next(&walk, &record)) == 1 && walk.at.hash == hash) {
+    walk.stays_in_hash = true;
+    while ((rc = sherd_mirror_walk_next(&walk, &record)) == 1) {
         rc = sherd_records_apply(records, &walk.at, &none, &(struct sherd_change){.forget = true},
                                  NULL);
         if (rc < 0) break;
@@ -118,7 +123,7 @@ static int store_item(struct sherd_records *records, struct sherd_capacity *capa
     if (item->kind != SHERD_MIRROR_MORE) rc = remove_hash(records, partition, item->hash);
     if (rc == 0 && item->kind != SHERD_MIRROR_GONE) rc = add_record(records, partition, item);
     /* A record may be half replaced, and the keeper may have heard that the copy is complete. Any
-     * other error has undone the turn, or given up the partition already. */
+     * other error undoes the changes, or has dropped the partition already. */
     if (rc == -ENOMEM) sherd_records_forget(records, partition);
     return rc;
 }
@@ -141,14 +146,19 @@ int sherd_mirror_target_store(struct sherd_records *records, struct sherd_capaci
     struct sherd_mirror_page page;
     struct sherd_mirror_item item;
     size_t at = 0;
+    bool was_impatient;
     int rc = store->ops->fault(store);
 
     if (!sherd_mirror_take_page(body, &page) ||
         !is_sound(records->partitions, partition, page.items))
         return -EBADMSG;
+    while (store->is_impatient && sherd_mirror_next_item(page.items, &at, &item) == 0)
+        sherd_records_ask_for(records, partition, item.hash);
+    if (!sherd_records_begin_batch(records, &was_impatient)) return -EINPROGRESS;
     if (store == records->stores->main) sherd_metadata_note_write(records->metadata);
-    while (rc == 0 && sherd_mirror_next_item(page.items, &at, &item) == 0)
+    for (at = 0; rc == 0 && sherd_mirror_next_item(page.items, &at, &item) == 0;)
         rc = store_item(records, capacity, partition, &item);
+    sherd_records_end_batch(records, was_impatient);
     if (rc == 0 && page.frozen_in != 0) take_floor(records->metadata, partition, &page);
     return rc;
 }

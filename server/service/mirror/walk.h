@@ -10,6 +10,7 @@ struct sherd_mirror_walk {
     struct sherd_records *records;
     struct sherd_store_key at; /* of the last record; borrows from `key` */
     uint8_t key[SHERD_KEY_BYTES_MAX];
+    bool stays_in_hash; /* set by its user: it ends with the hash that it is at */
 };
 
 void sherd_mirror_walk_init(struct sherd_mirror_walk *walk, struct sherd_records *records,

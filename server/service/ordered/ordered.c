@@ -175,27 +175,28 @@ static int visit(struct walk *w, const struct sherd_store_key *key, bool loads_s
     return 0;
 }
 
-/* Has the store fetch the records together, and then the shards that are to be sent. */
-static int fetch_batch(struct walk *w, struct batch *b)
+/* Has the store fetch the records together, and the shards that are to be sent. A disk is asked
+ * only once a key was found missing in memory. */
+static int fetch_batch(struct walk *w, struct batch *b, bool is_cold)
 {
     struct sherd_records *records = w->listing->records;
     struct sherd_store *store = sherd_stores_of(records->stores, b->keys[0].partition);
-    bool loads_any = false;
 
     memset(b->loads_shards, 0, sizeof(b->loads_shards));
-    if (b->count > 1) store->ops->expect(store, b->keys, b->loads_shards, b->count);
+    if (b->count > 1) store->ops->expect(store, b->keys, b->count);
     for (size_t i = 0; i < b->count && !store->ops->has_shards_at_hand; i++) {
+        bool sends = may_send_shard(w, &b->keys[i]);
         struct sherd_record record;
 
-        if (!may_send_shard(w, &b->keys[i])) continue;
+        if (!sherd_bit(w->served, b->keys[i].partition) || (!sends && !is_cold)) continue;
 
         int rc = sherd_records_load(records, &b->keys[i], false, &record);
 
-        if (rc < 0) return rc;
-        b->loads_shards[i] = is_small(w, &record);
-        loads_any |= b->loads_shards[i];
+        b->loads_shards[i] = rc == 0 && sends && is_small(w, &record);
+        if (b->loads_shards[i] && is_cold)
+            rc = sherd_records_load(records, &b->keys[i], true, &record);
+        if (rc < 0 && (rc != -EINPROGRESS || !is_cold)) return rc;
     }
-    if (loads_any) store->ops->expect(store, b->keys, b->loads_shards, b->count);
     return 0;
 }
 
@@ -212,8 +213,8 @@ static int take_batch(struct walk *w, struct batch *b)
         int rc = sherd_index_seek(&records->index, w->is_in_memory, &at);
         const struct sherd_bytes key = {b->bytes + used, at.size};
 
-        if (rc < 0) return rc;
-        if (rc == 0 || used + key.size > sizeof(b->bytes) ||
+        if (rc < 0 && (rc != -EINPROGRESS || b->count == 0)) return rc;
+        if (rc <= 0 || used + key.size > sizeof(b->bytes) ||
             !sherd_bytes_has_prefix(sherd_key_position_view(&at), w->query.prefix))
             break;
         memcpy(b->bytes + used, at.bytes, key.size);
@@ -221,7 +222,16 @@ static int take_batch(struct walk *w, struct batch *b)
         b->keys[b->count++] = sherd_records_key(records, key);
         if (sherd_ordered_common_prefix(&w->query, key) != 0) break;
     }
-    return b->count == 0 ? 0 : fetch_batch(w, b);
+    return b->count == 0 ? 0 : fetch_batch(w, b, false);
+}
+
+/* The disk has yet to give something of a batch. It is asked for all of that, and the page ends
+ * here. An empty page waits instead. */
+static int end_early(struct walk *w, struct batch *b, unsigned visits)
+{
+    if (b->count > 0) fetch_batch(w, b, true);
+    w->listing->records->is_waiting = visits == 0;
+    return visits == 0 ? -EINPROGRESS : SHERD_ORDERED_MORE;
 }
 
 /* Returns the state of the page, or a negative errno. Each page moves on by at least one key. */
@@ -235,7 +245,7 @@ static int put_items(struct walk *w)
         bool is_late = visits > 0 && sherd_slice_is_over(slice);
         int rc = take_batch(w, &batch);
 
-        if (rc < 0) return rc;
+        if (rc < 0) return rc == -EINPROGRESS ? end_early(w, &batch, visits) : rc;
         if (batch.count == 0) return SHERD_ORDERED_END;
         for (size_t i = 0; i < batch.count; i++, visits++) {
             sherd_key_position_set(&w->at, batch.keys[i].key);
@@ -243,6 +253,7 @@ static int put_items(struct walk *w)
                 l->page.size >= PAGE_BYTES)
                 return SHERD_ORDERED_MORE;
             rc = visit(w, &batch.keys[i], batch.loads_shards[i]);
+            if (rc == -EINPROGRESS) return end_early(w, &batch, visits);
             if (rc < 0) return rc == -EBUSY && visits > 0 ? SHERD_ORDERED_MORE : rc;
         }
     }

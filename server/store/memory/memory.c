@@ -206,12 +206,10 @@ static int memory_load(struct sherd_store *s, const struct sherd_store_key *key,
 }
 
 /* Nothing of it is in a cache of the processor, and each step needs the one before. */
-static void memory_expect(struct sherd_store *s, const struct sherd_store_key *keys,
-                          const bool *with_shards, size_t count)
+static void memory_expect(struct sherd_store *s, const struct sherd_store_key *keys, size_t count)
 {
     const struct sherd_store_table *tables = ((const struct memory *)s)->tables;
 
-    (void)with_shards;
     for (size_t i = 0; i < count; i++)
         __builtin_prefetch(&tables[keys[i].partition]);
     for (size_t i = 0; i < count; i++)

@@ -65,20 +65,10 @@ mkdir "$state"
 cp -a "$work/of-another-cluster" "$state/store-2"
 is_refused 'holds a store of another cluster'
 
-echo "== another version of LMDB's file format"
+echo '== a file format that is not known'
 cp -a "$work/disk" "$state"
-for offset in 20 4116; do
-    printf '\002' | dd of="$state/store-2/data" bs=1 seek=$offset conv=notrunc status=none
-done
+printf '\011' | dd of="$state/store-2/data" bs=1 seek=4 conv=notrunc status=none
 is_refused 'has a file format'
-
-echo '== an LMDB library that reads another file format'
-cp -a "$work/disk" "$state"
-(
-    export LD_LIBRARY_PATH="$SHERD_BUILD/tests" LD_PRELOAD=libother_lmdb.so
-    export ASAN_OPTIONS="$ASAN_OPTIONS:verify_asan_link_order=0"
-    is_refused 'has a file format'
-) || exit 1
 
 echo '== an empty folder replaces the disk'
 mkdir "$state"

@@ -3,7 +3,10 @@
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
 
+# The start replays what was written last, with a read for each value.
 start_slowly() {
+    expect 0 sherd import "$work/files" --timeout 30000
+    expect 0 sherd status --wait 60
     node kill 2
     echo 'crawl pread' >"$work/fault"
     : >"$cluster/node-2.log"
@@ -22,9 +25,8 @@ end_fault() {
 
 cluster_up --one-keeper --nodes 3 --code 1+2 --store lmdb
 keeper_waits 5000
-head -c 5000 /dev/urandom >"$work/value"
-for i in $(seq 100); do expect 0 sherd set "key$i" --file "$work/value" --timeout 30000; done
-expect 0 sherd status --wait 60
+mkdir "$work/files"
+head -c 55000000 /dev/zero | split -b 1100000 - "$work/files/"
 
 start_slowly
 status_says '"state":"starting","heard_ms_ago":[0-9]\{5\},' --json

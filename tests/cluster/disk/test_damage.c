@@ -26,15 +26,19 @@ enum {
 static const uint32_t sizes[] = {100, 1024, 0, 4096, 33, KEYS_SHARED, 1024, KEYS_FRAMED, 5000};
 static const char *const options[] = {"--store", "lmdb", "--scrub-rate", "64MiB", NULL};
 
+/* The newest file of a node's index. */
 static int open_data(const struct cluster *c, unsigned node, off_t *size)
 {
-    char path[PATH_SIZE];
+    char pattern[PATH_SIZE];
     struct stat status;
+    glob_t found;
     int fd;
 
-    snprintf(path, sizeof(path), "%s/node-%u.state/store-%u/data", c->dir, node, node);
-    fd = open(path, O_RDWR | O_CLOEXEC);
-    if (fd < 0 || fstat(fd, &status) != 0) test_fail("%s cannot be opened", path);
+    snprintf(pattern, sizeof(pattern), "%s/node-%u.state/store-%u/index/*.sst", c->dir, node, node);
+    TEST_CHECK(glob(pattern, 0, NULL, &found) == 0);
+    fd = open(found.gl_pathv[found.gl_pathc - 1], O_RDWR | O_CLOEXEC);
+    globfree(&found);
+    if (fd < 0 || fstat(fd, &status) != 0) test_fail("%s cannot be opened", pattern);
     *size = status.st_size;
     return fd;
 }
@@ -47,7 +51,7 @@ static void damage_segments(const struct cluster *c, unsigned node, unsigned how
     glob_t found;
 
     snprintf(pattern, sizeof(pattern), "%s/node-%u.state/store-%u/segment-*", c->dir, node, node);
-    if (glob(pattern, 0, NULL, &found) != 0) return; /* all of its shards are in the tail */
+    TEST_CHECK(glob(pattern, 0, NULL, &found) == 0);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         int fd = open(found.gl_pathv[i], O_RDWR | O_CLOEXEC);
         TEST_CHECK(fd >= 0 && fstat(fd, &status) == 0);
@@ -68,14 +72,14 @@ static uint64_t size_of(const char *path)
     return (uint64_t)status.st_size;
 }
 
-/* Each byte of `data` and of the segments is equally likely to be hit. */
+/* Each byte of the index and of the segments is equally likely to be hit. */
 static void flip(const struct cluster *c, unsigned node, unsigned count, uint64_t *random)
 {
     char pattern[PATH_SIZE];
     uint64_t total = 0;
     glob_t found;
 
-    snprintf(pattern, sizeof(pattern), "%s/node-%u.state/store-%u/{data,segment-*}", c->dir, node,
+    snprintf(pattern, sizeof(pattern), "%s/node-%u.state/store-%u/{index/*.sst,segment-*}", c->dir, node,
              node);
     TEST_CHECK(glob(pattern, GLOB_BRACE, NULL, &found) == 0);
     for (size_t i = 0; i < found.gl_pathc; i++)
@@ -112,12 +116,11 @@ static void tear(const struct cluster *c, unsigned node, unsigned other)
 {
     off_t size = 0, other_size = 0;
     int fd = open_data(c, node, &size), from = open_data(c, other, &other_size);
-    char page[4096];
+    char byte;
 
-    for (off_t at = size / 2 / 4096 * 4096; at + 4096 <= size && at + 4096 <= other_size;
-         at += 4096) {
-        TEST_CHECK(pread(from, page, sizeof(page), at) == 4096);
-        TEST_CHECK(pwrite(fd, page, sizeof(page), at) == 4096);
+    for (off_t at = size / 2; at < size; at++) {
+        TEST_CHECK(pread(from, &byte, 1, (at - size / 2) % other_size) == 1);
+        TEST_CHECK(pwrite(fd, &byte, 1, at) == 1);
     }
     close(fd);
     close(from);

@@ -36,7 +36,7 @@ int main(int argc, char **argv)
 
     if (argc < 2) return 2;
 
-    int rc = sherd_store_lmdb_open(&(struct sherd_store_lmdb_config){.directory = argv[1]}, &store);
+    int rc = sherd_store_disk_open(&(struct sherd_store_disk_config){.directory = argv[1]}, &store);
 
     for (uint16_t i = 0; rc >= 0 && i < SHERD_PARTITIONS; i++)
         count += rc = rot_partition(store, i, argc > 2);

@@ -21,7 +21,7 @@ fill_cache hot "$work/files"
 expect 0 sherd -n hot scan
 kept=$(wc -l <"$out")
 [ "$kept" -gt 20 ] && [ "$kept" -lt 250 ] || fail "the cache kept $kept of 250"
-[ "$(cat "$cluster"/node-1.state/store-1/* | wc -c)" -lt 3000000 ] || fail "the cache is on disk"
+[ "$(cat "$cluster"/node-1.state/store-1/segment-* | wc -c)" -lt 3000000 ] || fail "the cache is on disk"
 expect 0 sherd ns drop hot
 
 echo '== a full memory does not stop the disk'

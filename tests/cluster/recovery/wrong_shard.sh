@@ -9,7 +9,7 @@ spoils_shards=true
 
 # Adding the polynomial of CRC-32C to five bytes, f1 76 ec 05 01, leaves a CRC as it is.
 spoil_marks() {
-    for file in "$cluster"/node-*.state/store-*/data "$cluster"/node-*.state/store-*/segment-*; do
+    for file in "$cluster"/node-*.state/store-*/segment-*; do
         [ -f "$file" ] || continue
         grep -abo 'MARK-OF-THE-TEST' "$file" | while IFS=: read -r offset _; do
             printf '\274\067\276\116\054' | dd of="$file" bs=1 seek="$offset" conv=notrunc status=none

@@ -20,7 +20,8 @@ int main(int argc, char **argv)
     static const uint32_t small_size = 100, large_size = LARGE_BYTES;
     struct keys_job burst = {0};
     struct keys small, large;
-    struct sherd_client *client;
+    struct sherd_client *client, *opener;
+    uint64_t refused;
     struct tally tally = {0};
     struct cluster c;
     struct test test;
@@ -33,12 +34,18 @@ int main(int argc, char **argv)
     keys_init(&large, SMALL_READS, burst.count, &large_size, 1);
     keys_write_all(&small, client);
     keys_write_all(&large, client);
+    /* A shard whose segment is not open yet would be answered later, and by itself. */
+    opener = cluster_client(&c, CLIENT_MS * test_patience());
+    keys_expect_all(&large, opener, "large values, by another client");
+    sherd_close(opener);
+    refused = refusals(&c);
     keys_expect_all(&small, client, "small values");
     keys_run(&large, client, &burst, &tally);
     tally_say("large values, all at once", &tally);
     if (tally.failed > 0) test_fail("%s", tally.first_failure);
-    test_say("%llu requests were refused", (unsigned long long)refusals(&c));
-    if (refusals(&c) == 0) test_fail("servers have copied all that was asked for");
+    refused = refusals(&c) - refused;
+    test_say("%llu requests were refused", (unsigned long long)refused);
+    if (refused == 0) test_fail("servers have copied all that was asked for");
     sherd_close(client);
     keys_fini(&small);
     keys_fini(&large);

@@ -29,12 +29,12 @@ static void follow(void)
 
 static int set_up(void **state)
 {
-    struct sherd_store_lmdb_config config = {.directory = w.directory, .sync_ms = 1000};
+    struct sherd_store_disk_config config = {.directory = w.directory, .sync_ms = 1000};
 
     (void)state;
     strcpy(w.directory, "/tmp/sherd-hot-XXXXXX");
     assert_non_null(mkdtemp(w.directory));
-    assert_int_equal(sherd_store_lmdb_open(&config, &w.disk), 0);
+    assert_int_equal(sherd_store_disk_open(&config, &w.disk), 0);
     w.hot = sherd_hot_new(w.disk);
     w.namespaces.count = 2;
     for (uint16_t i = 0; i < 2; i++)
@@ -49,7 +49,7 @@ static int tear_down(void **state)
     (void)state;
     sherd_hot_free(w.hot);
     w.disk->ops->close(w.disk);
-    return sherd_store_lmdb_remove(w.directory);
+    return sherd_store_disk_remove(w.directory);
 }
 
 static struct sherd_store_key key_of(uint16_t partition, const unsigned *number)
@@ -149,6 +149,14 @@ static void copies_go_with_their_partition_and_namespace(void **state)
     (void)state;
     read_key(0, 1, SMALL);
     read_key(OTHER, 1, SMALL);
+    const struct sherd_store_key stored = {
+        .key = {"k", 1}
+    };
+    const struct sherd_change bounds = {.bounds = true};
+
+    assert_int_equal(w.disk->ops->apply(w.disk, &stored,
+                                        &(struct sherd_record){.promised.clock = 1}, &bounds, NULL),
+                     0);
     w.disk->ops->drop_partition(w.disk, 0);
     assert_false(read_key(0, 1, SMALL));
     assert_true(read_key(OTHER, 1, SMALL));

@@ -57,8 +57,8 @@ int node_end_turn(void)
 {
     int rc = sherd_metadata_sync(&rig->node.metadata);
 
-    sherd_indexer_step(&rig->node.indexer, rc == 0);
     if (rc < 0) assert_int_equal(sherd_metadata_restore(&rig->node.metadata), 0);
+    sherd_indexer_step(&rig->node.indexer, rc < 0);
     return rc;
 }
 

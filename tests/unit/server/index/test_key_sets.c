@@ -1,15 +1,14 @@
-/* The sets of keys in memory and in a file, against a plain array. */
+/* The set of keys in memory, against a plain array. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include <cmocka.h>
 
-#include "server/node/index/key_file.h"
+#include "server/node/index/key_tree.h"
 
 enum { KEYS = 600, ROUNDS = 12 };
 
@@ -26,7 +25,7 @@ static int compare(const void *a, const void *b)
     return sherd_store_compare_keys(sherd_key_position_view(a), sherd_key_position_view(b));
 }
 
-/* Keys share long beginnings, and end or differ around the places where the file cuts them. */
+/* Keys share long beginnings, and end or differ at a few places. */
 static int make_keys(void **state)
 {
     static const size_t places[] = {0, 1, 2, 3, 488, 489, 490, 491, 978, 979, 980, 981, 1063};
@@ -49,10 +48,9 @@ static void mark(size_t key, bool value)
         if (compare(&keys[i], &keys[key]) == 0) is_in[i] = value;
 }
 
-static void check_seek(struct sherd_key_tree *tree, struct sherd_key_file *file,
-                       const struct sherd_key_position *from, size_t near)
+static void check_seek(struct sherd_key_tree *tree, const struct sherd_key_position *from,
+                       size_t near)
 {
-    struct sherd_key_position filed;
     struct sherd_bytes found;
     size_t i = near;
 
@@ -61,18 +59,12 @@ static void check_seek(struct sherd_key_tree *tree, struct sherd_key_file *file,
     while (i < KEYS && (!is_in[i] || compare(&keys[i], from) < 0))
         i++;
     assert_int_equal(sherd_key_tree_seek(tree, sherd_key_position_view(from), &found), i < KEYS);
-    assert_int_equal(sherd_key_file_seek(file, sherd_key_position_view(from), &filed), i < KEYS);
     if (i == KEYS) return;
     assert_int_equal(sherd_store_compare_keys(found, key_of(i)), 0);
-    assert_int_equal(compare(&filed, &keys[i]), 0);
 }
 
-static void change_some(struct sherd_key_tree *tree, struct sherd_key_file *file, bool adds,
-                        bool takes_all)
+static void change_some(struct sherd_key_tree *tree, bool adds, bool takes_all)
 {
-    struct sherd_key_tree batch = {0};
-    struct sherd_key_position at = {0};
-
     for (size_t i = 0; i < KEYS; i++) {
         if (!takes_all && draw(2)) continue;
         mark(i, adds);
@@ -80,39 +72,26 @@ static void change_some(struct sherd_key_tree *tree, struct sherd_key_file *file
             assert_int_equal(sherd_key_tree_add(tree, key_of(i)), 0);
         else
             sherd_key_tree_remove(tree, key_of(i));
-        assert_int_equal(sherd_key_tree_add(&batch, key_of(i)), 0);
     }
-    while (batch.count != 0)
-        assert_int_equal(sherd_key_file_apply(file,
-                                              adds ? SHERD_KEY_FILE_ADD : SHERD_KEY_FILE_REMOVE,
-                                              &batch, &at, 50),
-                         0);
 }
 
-static void both_sets_find_what_an_array_finds(void **state)
+static void a_tree_finds_what_an_array_finds(void **state)
 {
-    char folder[] = "/tmp/sherd-keys-XXXXXX";
     struct sherd_key_tree tree = {0};
 
     (void)state;
-    assert_non_null(mkdtemp(folder));
-
-    struct sherd_key_file *file = sherd_key_file_new(folder);
-
     for (unsigned round = 1; round <= ROUNDS; round++) {
-        change_some(&tree, file, round % 3 == 1, round == ROUNDS);
-        check_seek(&tree, file, &(struct sherd_key_position){0}, 0);
+        change_some(&tree, round % 3 == 1, round == ROUNDS);
+        check_seek(&tree, &(struct sherd_key_position){0}, 0);
         for (size_t i = 0; i < KEYS; i++) {
             struct sherd_key_position from = keys[i];
 
-            check_seek(&tree, file, &from, i);
+            check_seek(&tree, &from, i);
             sherd_key_position_pass(&from);
-            check_seek(&tree, file, &from, i);
+            check_seek(&tree, &from, i);
         }
     }
     assert_int_equal(tree.bytes, 0);
-    assert_int_equal(rmdir(folder), 0); /* the file has no name */
-    sherd_key_file_free(file);
 }
 
 static void a_tree_shrinks_with_its_keys(void **state)
@@ -220,7 +199,7 @@ static void a_walk_sees_the_changes_between_its_steps(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(both_sets_find_what_an_array_finds),
+        cmocka_unit_test(a_tree_finds_what_an_array_finds),
         cmocka_unit_test(a_tree_shrinks_with_its_keys),
         cmocka_unit_test(a_walk_sees_the_changes_between_its_steps),
         cmocka_unit_test(a_common_prefix_is_kept_once_in_any_order),

@@ -1,16 +1,14 @@
 /* The pages of LIST_ORDERED, and how the index keeps up with the records, in both stores. */
 #include <errno.h>
 #include <setjmp.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
-#include <sys/resource.h>
 
 #include <cmocka.h>
 
-#include "server/store/lmdb/lmdb.h"
+#include "server/store/disk/engine.h"
 #include "tests/unit/server/index/node.h"
 
 enum { MANY = 3000 };
@@ -23,7 +21,7 @@ static int on_disk(void **state)
 {
     (void)state;
     node_open("lmdb");
-    rig->node.records.index.buffer_bytes = 8192; /* so that most keys are in the file */
+    sherd_disk_engine_of(rig->node.stores.main)->table_bytes_max = 8192; /* most are in the index */
     return 0;
 }
 
@@ -275,11 +273,13 @@ static void the_index_counts_as_memory_of_the_store(void **state)
     assert_in_range(with.bytes - without.bytes, 4 * MANY, 12 * MANY);
 }
 
-static void a_store_is_indexed_when_it_opens_and_served_once_confirmed(void **state)
+static void a_store_keeps_its_index_and_is_served_once_confirmed(void **state)
 {
     (void)state;
     put_many(0, MANY, NODE_VALUE);
     node_restart();
+    assert_in_range(
+        sherd_disk_table_bytes(sherd_disk_engine_of(rig->node.stores.main)->state.active), 0, 4096);
     assert_int_equal(node_ask(&everything, &sherd_all_rights, &page), SHERD_REASON_STRANGER);
     rig->node.metadata.serial.is_unconfirmed = false;
     assert_int_equal(list(everything), MANY);
@@ -293,34 +293,10 @@ static void an_undone_turn_loses_no_key(void **state)
         node_forget(numbered(i));
     node_put(text("undone"), NODE_VALUE);
     assert_int_equal(list(everything), 1);
-    sherd_lmdb_turn_fail(sherd_lmdb_turn_of(rig->node.stores.main), EIO);
+    sherd_disk_engine_of(rig->node.stores.main)->refused = -ENOMEM;
     assert_true(node_end_turn() < 0);
     finish_work();
     assert_int_equal(list(everything), MANY);
-}
-
-static void keys_wait_in_memory_while_the_file_takes_none(void **state)
-{
-    struct sherd_index *index = &rig->node.records.index;
-    struct rlimit before, none;
-
-    (void)state;
-    put_many(0, MANY, NODE_VALUE);
-    for (unsigned i = MANY; i < 2 * MANY; i++)
-        node_put(numbered(i), NODE_VALUE);
-    assert_int_equal(sherd_metadata_sync(&rig->node.metadata), 0);
-    signal(SIGXFSZ, SIG_IGN);
-    getrlimit(RLIMIT_FSIZE, &before);
-    none = (struct rlimit){0, before.rlim_max};
-    setrlimit(RLIMIT_FSIZE, &none);
-    sherd_indexer_step(&rig->node.indexer, true);
-    setrlimit(RLIMIT_FSIZE, &before);
-    assert_true(index->added.bytes > index->buffer_bytes);
-    assert_int_equal(list(everything), 2 * MANY);
-    rig->node.clock.now_ms += 1000;
-    assert_int_equal(node_end_turn(), 0);
-    assert_true(index->added.bytes <= index->buffer_bytes);
-    assert_int_equal(list(everything), 2 * MANY);
 }
 
 #define ON_DISK(test)   cmocka_unit_test_setup_teardown(test, on_disk, tear_down)
@@ -338,9 +314,8 @@ int main(void)
         IN_MEMORY(a_page_speaks_only_for_live_epochs),
         IN_MEMORY(a_run_of_tombstones_takes_several_pages),
         IN_MEMORY(the_index_counts_as_memory_of_the_store),
-        ON_DISK(a_store_is_indexed_when_it_opens_and_served_once_confirmed),
+        ON_DISK(a_store_keeps_its_index_and_is_served_once_confirmed),
         ON_DISK(an_undone_turn_loses_no_key),
-        ON_DISK(keys_wait_in_memory_while_the_file_takes_none),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

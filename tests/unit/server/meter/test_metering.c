@@ -35,7 +35,7 @@ static uint8_t ask_as(const struct sherd_rights *rights, struct sherd_request r)
     r.id = 1;
     r.crc = sherd_crc32c(r.shard.data, r.shard.size);
     assert_true(sherd_replies_begin(&s->replies, &reply, 1, 0));
-    sherd_key_requests_locate(&s->keys, &r, 1, &reply);
+    sherd_key_requests_locate(&s->keys, &r, 1);
     sherd_requests_serve(&s->requests, &r, rights, false, NULL, &reply);
     sherd_wire_set_count(reply.buffer.data, reply.count);
 

@@ -35,7 +35,7 @@ static struct rig *open_node(const char *name, bool is_on_disk, uint64_t bytes_m
     assert_non_null(s);
     snprintf(path, sizeof(path), "%s/%s", folder, name);
     if (is_on_disk)
-        assert_int_equal(sherd_store_lmdb_open(&(struct sherd_store_lmdb_config){.directory = path},
+        assert_int_equal(sherd_store_disk_open(&(struct sherd_store_disk_config){.directory = path},
                                                &s->node.stores.main),
                          0);
     else

@@ -142,7 +142,7 @@ static void one_message_has_only_so_much_checked(void **state)
     serve(r);
     r = request_of(SHERD_READ, 0);
     r.flags = SHERD_CHECK;
-    sherd_key_requests_locate(&s->keys, &r, 1, &reply);
+    sherd_key_requests_locate(&s->keys, &r, 1);
     for (unsigned i = 0; i < CHECKED + REFUSED; i++)
         sherd_requests_serve(&s->requests, &r, &sherd_all_rights, false, NULL, &reply);
     assert_int_equal(s->node.counters.reply_full, REFUSED);

@@ -17,7 +17,7 @@
 #include "coord/membership/map_codec.h"
 #include "coord/membership/newcomer.h"
 #include "server/node/rollback.h"
-#include "server/store/lmdb/lmdb.h"
+#include "server/store/disk/engine.h"
 #include "tests/support/fake_map.h"
 #include "tests/support/folder.h"
 #include "tests/unit/server/service/rig.h"
@@ -76,7 +76,7 @@ static void serve(struct sherd_request r, bool is_local)
     struct sherd_router_reply reply = {0};
 
     r.shard_frame = -1;
-    sherd_key_requests_locate(&s->keys, &r, 1, &reply);
+    sherd_key_requests_locate(&s->keys, &r, 1);
     sherd_requests_serve(&s->requests, &r, &sherd_all_rights, is_local, NULL, &reply);
     sherd_router_reply_fini(&reply);
 }
@@ -265,11 +265,13 @@ static void what_was_undone_is_forgotten_in_memory_too(void **state)
     assert_false(s->node.metadata.unsaved || s->node.metadata.map_unsaved);
 }
 
+static const struct sherd_store_ops *disk_ops;
+
 /* A disk on which a small write succeeds, so that the store has no fault. */
 static int save_no_map(struct sherd_store *store, enum sherd_store_note note,
                        struct sherd_bytes bytes)
 {
-    return note == SHERD_NOTE_MAP ? -EDQUOT : sherd_lmdb_ops.save(store, note, bytes);
+    return note == SHERD_NOTE_MAP ? -EDQUOT : disk_ops->save(store, note, bytes);
 }
 
 static void who_could_not_keep_a_map_says_so_until_it_keeps_one(void **state)
@@ -277,7 +279,8 @@ static void who_could_not_keep_a_map_says_so_until_it_keeps_one(void **state)
     static struct sherd_store_ops ops;
 
     (void)state;
-    ops = sherd_lmdb_ops;
+    disk_ops = s->node.stores.main->ops;
+    ops = *disk_ops;
     ops.save = save_no_map;
     s->node.stores.main->ops = &ops;
     assert_int_equal(sherd_metadata_refusal(&s->node.metadata), 0);
@@ -286,7 +289,7 @@ static void who_could_not_keep_a_map_says_so_until_it_keeps_one(void **state)
     assert_int_equal(sherd_metadata_restore(&s->node.metadata), 0);
     assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     assert_int_equal(sherd_metadata_refusal(&s->node.metadata), -EDQUOT);
-    s->node.stores.main->ops = &sherd_lmdb_ops;
+    s->node.stores.main->ops = disk_ops;
     seal();
     assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     assert_int_equal(s->node.partitions.version, map->version);
@@ -385,7 +388,7 @@ static void what_is_damaged_is_set_aside(void **state)
     snprintf(path, sizeof(path), "%s/store-0/data", folder);
     for (uint64_t life = LIFE + 1; life <= LIFE + 2; life++) {
         end();
-        assert_int_equal(truncate(path, 5000), 0);
+        assert_int_equal(truncate(path, 50), 0);
         assert_int_equal(begin(life), 0);
         assert_false(s->node.metadata.kept);
         assert_int_equal(s->node.partitions.incarnation, life);
@@ -418,8 +421,8 @@ static void shards_that_are_gone_are_missed_at_the_start(void **state)
     const struct sherd_store_key key = {
         .partition = 1, .hash = 5, .key = {"k", 1}
     };
-    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(s->node.stores.main);
     struct sherd_record record = {.count = 1};
+    char path[128];
 
     (void)state;
     seal();
@@ -430,10 +433,12 @@ static void shards_that_are_gone_are_missed_at_the_start(void **state)
                                                      &(struct sherd_change){.put = true}, NULL),
                      0);
     assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
-    assert_int_equal(sherd_lmdb_turn_begin(m), 0);
-    assert_int_equal(mdb_drop(m->env->txn, m->env->shards, 0), 0);
-    assert_int_equal(sherd_lmdb_turn_commit(m), 0);
-    again(LIFE + 1);
+    end();
+    snprintf(path, sizeof(path), "%s/store-0/segment-0000000000000001", folder);
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(begin(LIFE + 1), 0);
+    while (sherd_scrub_step(&s->scrub)) {
+    }
     assert_int_equal(s->node.records.damage.partitions, 0);
     assert_int_equal(s->node.queues.repair.count, 1);
     assert_int_equal(sherd_records_load(&s->node.records, &key, false, &record), 0);
@@ -518,7 +523,8 @@ static void a_serial_that_is_not_durable_is_not_told(void **state)
     static struct sherd_store_ops ops;
 
     (void)state;
-    ops = sherd_lmdb_ops;
+    disk_ops = s->node.stores.main->ops;
+    ops = *disk_ops;
     ops.save = save_nothing;
     s->node.stores.main->ops = &ops;
     s->node.metadata.unsaved = true;
@@ -594,18 +600,18 @@ static void a_restart_forgets_the_memory_tier(void **state)
 
 static void the_memory_tier_writes_nothing_to_the_disk(void **state)
 {
-    const struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(s->node.stores.main);
+    const struct sherd_disk_state *disk = &sherd_disk_engine_of(s->node.stores.main)->state;
     struct sherd_store_stats stats;
-    uint64_t transaction;
+    uint64_t group;
 
     (void)state;
     seal_memory_tier();
     assert_int_equal(serial_after(0, 1), 1);
-    transaction = m->env->transaction;
+    group = disk->changed_in;
     change_a_record();
     raise_floor(s, (struct sherd_ballot){.clock = 1, .epoch = s->node.states[1].epoch});
     assert_int_equal(serial_after(2000, 1), 1);
-    assert_int_equal(m->env->transaction, transaction);
+    assert_int_equal(disk->changed_in, group);
     s->node.stores.tiers.memory->ops->stats(s->node.stores.tiers.memory, &stats);
     assert_int_equal(stats.keys, 1);
 }

@@ -10,7 +10,7 @@
 #include "tests/unit/server/service/upkeep.h"
 
 /* A committed value "k", whose shard fits its CRC or not. */
-static void scrub_once(struct rig *rig) { sherd_scrub_step(&rig->scrub); }
+static void scrub_once(struct rig *rig) { sherd_scrub_tick(&rig->scrub); }
 
 static void scan_once(struct rig *rig) { sherd_scan_step(&rig->scan); }
 
@@ -27,25 +27,25 @@ static void hold(bool rotten)
 static void scrub_finds_what_has_rotted(void **state)
 {
     (void)state;
-    s->scrub.rate = (struct sherd_rate){.bytes_per_second = 1 << 20, .burst_ms = 100};
+    sherd_scrub_set_rate(&s->scrub, 1 << 20);
     hold(true);
-    sherd_scrub_step(&s->scrub);
+    sherd_scrub_tick(&s->scrub);
     assert_int_equal(s->node.records.damage.shards, 1);
     assert_memory_equal(s->node.records.damage.keys.key[0], "k",
                         s->node.records.damage.keys.size[0]);
     assert_int_equal(s->node.queues.repair.count, 1);
     assert_false(held().entries[0].has_shard); /* so that a good one is taken in its place */
-    s->scrub.again_ms = 0;
-    sherd_scrub_step(&s->scrub);
+    s->scrub.memory_again_ms = 0;
+    sherd_scrub_tick(&s->scrub);
     assert_int_equal(s->node.records.damage.shards, 1);
 }
 
 static void scrub_leaves_what_is_whole(void **state)
 {
     (void)state;
-    s->scrub.rate = (struct sherd_rate){.bytes_per_second = 1 << 20, .burst_ms = 100};
+    sherd_scrub_set_rate(&s->scrub, 1 << 20);
     hold(false);
-    sherd_scrub_step(&s->scrub);
+    sherd_scrub_tick(&s->scrub);
     assert_int_equal(s->scrub.rounds, 1);
     assert_int_equal(s->node.records.damage.shards, 0);
     assert_int_equal(s->node.queues.repair.count, 0);
@@ -58,7 +58,7 @@ static void scrub_keeps_to_its_rate(void **state)
     char name[2] = "a";
 
     (void)state;
-    s->scrub.rate = (struct sherd_rate){.bytes_per_second = sizeof(shard), .burst_ms = 100};
+    sherd_scrub_set_rate(&s->scrub, sizeof(shard));
     for (; name[0] < 'k'; name[0]++) {
         struct sherd_request r = request_of(SHERD_PREPARE, 0);
         r.key = (struct sherd_bytes){name, 1};
@@ -67,7 +67,7 @@ static void scrub_keeps_to_its_rate(void **state)
     }
     for (unsigned second = 1; second <= 5; second++) {
         for (unsigned i = 0; i < 10; i++) {
-            sherd_scrub_step(&s->scrub);
+            sherd_scrub_tick(&s->scrub);
             s->node.clock.now_ms += 100;
         }
         assert_in_range(s->scrub.bytes / sizeof(shard), second - 1, second + 1);
@@ -127,7 +127,7 @@ static void hold_many(void)
 static void scrub_holds_requests_up_only_briefly(void **state)
 {
     (void)state;
-    s->scrub.rate = (struct sherd_rate){.bytes_per_second = 1 << 20, .burst_ms = 100};
+    sherd_scrub_set_rate(&s->scrub, 1 << 20);
     hold_many();
     assert_int_equal(scrubbed_in_a_tick(1000), 5); /* a client has just written */
     s->node.clock.now_ms += MINUTE_MS;

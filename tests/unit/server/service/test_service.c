@@ -164,32 +164,22 @@ static void *dealer(const char *endpoint)
     return socket;
 }
 
-/* A store that refuses to keep, or to make durable, what it is given. */
+/* A store that refuses to keep what it is given. */
 static struct sherd_store_ops ops_before, ops_now;
-static atomic_bool apply_fails, sync_fails;
-static bool dirty; /* the service's: something was kept, and not synced yet */
+static atomic_bool apply_fails;
 
 static int failing_apply(struct sherd_store *s, const struct sherd_store_key *key,
                          const struct sherd_record *record, const struct sherd_change *change,
                          zmq_msg_t *frame)
 {
-    dirty = true;
     return apply_fails ? -ENOMEM : ops_before.apply(s, key, record, change, frame);
-}
-
-static int failing_sync(struct sherd_store *s)
-{
-    if (dirty && sync_fails) return -EIO;
-    dirty = false;
-    return ops_before.sync(s);
 }
 
 static void watch_store(void)
 {
     ops_now = ops_before = *last_store->ops;
     ops_now.apply = failing_apply;
-    ops_now.sync = failing_sync;
-    apply_fails = sync_fails = dirty = false;
+    apply_fails = false;
     last_store->ops = &ops_now;
 }
 
@@ -401,14 +391,6 @@ static void what_is_not_stored_is_not_answered(void **state)
     assert_int_equal(answers_to_prepare(2), 1);
 }
 
-static void what_is_not_durable_is_not_answered(void **state)
-{
-    (void)state;
-    assert_int_equal(answers_to_prepare(1), 1);
-    sync_fails = true;
-    assert_int_equal(answers_to_prepare(2), 0);
-}
-
 static void a_full_store_refuses_and_still_deletes(void **state)
 {
     static uint8_t shard[64 << 10];
@@ -595,7 +577,6 @@ int main(void)
                                         finish),
         WITH_MAP(a_message_is_taken_at_most_once),
         WITH_MAP(what_is_not_stored_is_not_answered),
-        WITH_MAP(what_is_not_durable_is_not_answered),
         WITH_MAP(a_full_store_refuses_and_still_deletes),
         WITH_MAP(pages_show_every_key_once),
         WITH_MAP(what_cannot_be_marked_as_shown_is_not_listed),

@@ -18,14 +18,14 @@ static char folder[32];
 static bool disk_fails;
 static struct sherd_answer answered; /* its shards are gone */
 
-ssize_t __real_preadv(int fd, const struct iovec *parts, int count, off_t at);
-ssize_t __wrap_preadv(int fd, const struct iovec *parts, int count, off_t at);
+ssize_t __real_preadv2(int fd, const struct iovec *parts, int count, off_t at, int flags);
+ssize_t __wrap_preadv2(int fd, const struct iovec *parts, int count, off_t at, int flags);
 int __wrap_sherd_router_add_answer(struct sherd_router_reply *reply, const struct sherd_answer *a,
                                    zmq_msg_t *const *framed);
 
-ssize_t __wrap_preadv(int fd, const struct iovec *parts, int count, off_t at)
+ssize_t __wrap_preadv2(int fd, const struct iovec *parts, int count, off_t at, int flags)
 {
-    if (!disk_fails) return __real_preadv(fd, parts, count, at);
+    if (!disk_fails) return __real_preadv2(fd, parts, count, at, flags);
     errno = EIO;
     return -1;
 }
@@ -63,7 +63,7 @@ static int set_up_on_failing_disk(void **state)
     strcpy(folder, "/tmp/sherd-unreadable-XXXXXX");
     if (set_up(state) < 0 || !mkdtemp(folder)) return -1;
     s->node.stores.main->ops->close(s->node.stores.main);
-    if (sherd_store_lmdb_open(&(struct sherd_store_lmdb_config){.directory = folder},
+    if (sherd_store_disk_open(&(struct sherd_store_disk_config){.directory = folder},
                               &s->node.stores.main) < 0)
         return -1;
     s->node.stores.main->hash_seed = CLUSTER;
@@ -110,7 +110,7 @@ static void repairs_of_one_message_have_only_so_much_loaded(void **state)
     ask(SHERD_READ, SHERD_WITH_SHARD);
     answered = (struct sherd_answer){0};
     r.id = 1;
-    sherd_key_requests_locate(&s->keys, &r, 1, &reply);
+    sherd_key_requests_locate(&s->keys, &r, 1);
     sherd_requests_serve(&s->requests, &r, &sherd_all_rights, false, NULL, &reply);
     assert_int_equal(s->node.counters.reply_full, 1);
     assert_int_equal(answered.kind, 0); /* a NACK would be taken for a full store */

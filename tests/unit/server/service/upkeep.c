@@ -66,7 +66,7 @@ void serve_as_it_is(struct sherd_request r)
 {
     struct sherd_router_reply reply = {0};
 
-    sherd_key_requests_locate(&s->keys, &r, 1, &reply);
+    sherd_key_requests_locate(&s->keys, &r, 1);
     sherd_requests_serve(&s->requests, &r, &sherd_all_rights, false, NULL, &reply);
     sherd_router_reply_fini(&reply);
 }

@@ -430,7 +430,7 @@ void check_against_model(struct sherd_store *s)
     for (unsigned n = 1; n <= OPERATIONS; n++) {
         size_t i = next_random() % KEYS;
         if (one_in(SYNC_EVERY)) assert_int_equal(s->ops->sync(s), 0);
-        s->ops->expect(s, &m->keys[i], (const bool[]){true, n % 2}, i + 1 < KEYS ? 2 : 1);
+        s->ops->expect(s, &m->keys[i], i + 1 < KEYS ? 2 : 1);
         assert_int_equal(s->ops->load(s, &m->keys[i], true, &loaded), 0);
         assert_int_equal(s->damaged, 0);
         assert_record_equal(s, &loaded, &m->records[i]);

@@ -29,17 +29,17 @@ struct store_kind {
 /* The directory of the store that a test opens. */
 static char directory[64];
 
-static int open_lmdb(uint64_t bytes_max, struct sherd_store **out)
+static int open_disk(uint64_t bytes_max, struct sherd_store **out)
 {
-    struct sherd_store_lmdb_config config = {.directory = directory};
+    struct sherd_store_disk_config config = {.directory = directory};
 
     (void)bytes_max; /* it has what the file system has */
-    return sherd_store_lmdb_open(&config, out);
+    return sherd_store_disk_open(&config, out);
 }
 
 static struct store_kind kinds[] = {
     {"memory", sherd_store_memory_open, true },
-    {"lmdb",   open_lmdb,               false},
+    {"disk",   open_disk,               false},
 };
 
 static const unsigned char zeros[SHARD_MAX];
@@ -391,7 +391,7 @@ static int make_directory(void **state)
 static int remove_directory(void **state)
 {
     (void)state;
-    if (sherd_store_lmdb_remove(directory) < 0) return -1;
+    if (sherd_store_disk_remove(directory) < 0) return -1;
     return access(directory, F_OK) == 0 ? -1 : 0;
 }
 
