@@ -16,6 +16,7 @@
 enum { PAUSE_MS = 200, LINE_EVERY_MS = 2000 };
 enum { SWEEP_SLACK_MS = 700 }; /* the sweep asks twice a second */
 enum { REPAIR_MS = 5000 };     /* by then a node has finished a repair, or calls it overdue */
+enum { AGE_TEXT = 32 };
 
 /* Where the cluster is described: the folder of a local one. */
 static const char *place_of(const struct cli_session *s)
@@ -58,10 +59,22 @@ static void print_json(const struct report_health *h, const struct cli_session *
         out, report_health_is_good(h) ? NULL : "the cluster is not healthy; 'problems' says why");
 }
 
+/* How long ago the scrub last finished a round over the node's store. */
+static const char *show_scrubbed(char out[static AGE_TEXT], const struct report_node *node)
+{
+    uint64_t covered_ms = report_stats_number(node->stats, "scrub", "covered_ms");
+    uint64_t now_ms = cli_wall_ms(), hours = (now_ms - MIN(covered_ms, now_ms)) / 3600000;
+
+    if (covered_ms == 0) return "not yet";
+    snprintf(out, AGE_TEXT, "%llu %c ago", (unsigned long long)(hours < 48 ? hours : hours / 24),
+             hours < 48 ? 'h' : 'd');
+    return out;
+}
+
 static void print_node(const struct report_node *node, size_t id, int width)
 {
     const char *endpoint = node->info.endpoint;
-    char size[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT], heard[16] = "-";
+    char size[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT], heard[16] = "-", age[AGE_TEXT];
 
     if (node->stats == NULL) {
         printf("%4zu %-*s %s\n", id, width, endpoint, node->state);
@@ -69,9 +82,10 @@ static void print_node(const struct report_node *node, size_t id, int width)
     }
     if (node->keeper_ms >= 0)
         snprintf(heard, sizeof(heard), "%.1f s", (double)node->keeper_ms / 1000);
-    printf("%4zu %-*s %-11s %8llu %8s of %-8s %3llu %6s", id, width, endpoint, node->state,
+    printf("%4zu %-*s %-11s %8llu %8s of %-8s %3llu %6s %9s", id, width, endpoint, node->state,
            (unsigned long long)(node->keys - node->memory.keys), cli_show_size(size, node->bytes),
-           cli_show_size(limit, node->bytes_max), (unsigned long long)node->live, heard);
+           cli_show_size(limit, node->bytes_max), (unsigned long long)node->live, heard,
+           show_scrubbed(age, node));
     if (strcmp(node->state, "up") != 0 && node->total > 0)
         printf("  %llu of %llu", (unsigned long long)node->done, (unsigned long long)node->total);
     putchar('\n');
@@ -87,7 +101,8 @@ static void print_nodes(const struct report_health *h)
 
     for (size_t i = 0; i < h->count; i++)
         width = MAX(width, (int)strlen(h->nodes[i].info.endpoint));
-    printf("\nnode %-*s state           keys     used of capacity map  heard\n", width, "endpoint");
+    printf("\nnode %-*s state           keys     used of capacity map  heard  scrubbed\n", width,
+           "endpoint");
     for (size_t i = 0; i < h->count; i++)
         if (!h->nodes[i].is_removed) print_node(&h->nodes[i], i, width);
 }
