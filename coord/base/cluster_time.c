@@ -62,6 +62,17 @@ static int64_t earlier_median(struct sherd_node_clock *clocks, size_t count)
     return clocks[(count - 1) / 2].offset_us;
 }
 
+/* Wrong clocks must not become the majority through the loss of the right ones. */
+static bool may_step_ahead(const struct sherd_cluster_time *t,
+                           const struct sherd_node_clock *clocks, size_t count, size_t absent)
+{
+    size_t ahead = 0;
+
+    for (size_t i = 0; i < count; i++)
+        ahead += clocks[i].offset_us > t->offset_us + PRECISE_US;
+    return !t->is_known || 2 * ahead > count + absent;
+}
+
 void sherd_cluster_time_update(struct sherd_cluster_time *t, struct sherd_node_clock *clocks,
                                size_t count, size_t absent)
 {
@@ -70,13 +81,19 @@ void sherd_cluster_time_update(struct sherd_cluster_time *t, struct sherd_node_c
 
     if (precise > 0) count = precise;
     if (count == 0) return;
+
+    bool may_step = may_step_ahead(t, clocks, count, absent);
+
     if (count < VOTES_MIN && t->is_known) {
         for (size_t i = 0; i < VOTES_MIN; i++)
             few[i] = i < count ? clocks[i] : (struct sherd_node_clock){.offset_us = t->offset_us};
         count = count + absent < VOTES_MIN ? count + absent : VOTES_MIN;
         clocks = few;
     }
-    t->offset_us = earlier_median(clocks, count);
+
+    int64_t median_us = earlier_median(clocks, count);
+
+    if (may_step || median_us <= t->offset_us + PRECISE_US) t->offset_us = median_us;
     t->is_known = true;
     t->is_confirmed = precise > 0 && (count >= VOTES_MIN ||
                                       (count == 2 && is_close(t->offset_us, clocks[1].offset_us)));

@@ -46,7 +46,8 @@ struct sherd_cluster_time {
 /* Estimates the time anew from the clocks of the `count` nodes that can be reached, and reorders
  * `clocks`. Of an even number the earlier median counts, so that nothing expires early. `absent` is
  * the number of nodes that were heard before and cannot be reached now. Where fewer than three
- * nodes are left, those vote for the previous estimate. */
+ * nodes are left, those vote for the previous estimate. A step ahead of more than a second needs
+ * more than half of all nodes, the absent ones included. */
 void sherd_cluster_time_update(struct sherd_cluster_time *t, struct sherd_node_clock *clocks,
                                size_t count, size_t absent);
 

@@ -40,6 +40,10 @@ static void test_the_median_decides(void **state)
         {{HOUR_MS},                       1, 5, 0,        true }, /* cut off with the wrong node */
         {{-HOUR_MS, 5},                   2, 1, 0,        true },
         {{-HOUR_MS, -HOUR_MS},            2, 4, -HOUR_MS, true }, /* both were corrected */
+        {{HOUR_MS, HOUR_MS},              2, 4, 0,        true }, /* a wrong host is cut off */
+        {{HOUR_MS, HOUR_MS, 0},           3, 3, 0,        true },
+        {{HOUR_MS, HOUR_MS, HOUR_MS},     3, 2, HOUR_MS,  true },
+        {{900, 900, 900},                 3, 3, 900,      true },
     };
 
     (void)state;
