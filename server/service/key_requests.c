@@ -200,6 +200,13 @@ struct source {
     uint8_t flags; /* for an answer with entries */
 };
 
+static zmq_msg_t *frame_of(struct sherd_store *store, const struct source *source,
+                           const struct sherd_entry *e)
+{
+    if (source->is_hot) return source->hot_frame;
+    return e->shard.data && e->handle ? store->ops->frame(store, e->handle) : NULL;
+}
+
 static int load_record(struct sherd_key_requests *k, const struct sherd_request *r,
                        const struct sherd_store_key *key, struct sherd_record *record,
                        struct source *source)
@@ -208,26 +215,23 @@ static int load_record(struct sherd_key_requests *k, const struct sherd_request 
     struct sherd_hot *hot = hot_for(k, r);
     bool sends = (r->flags & SHERD_WITH_SHARD) != 0;
 
-    source->is_hot = hot && sherd_hot_read(hot, key, sends, record, &source->hot_frame);
+    /* Only the store knows which commit an answer must wait for. */
+    source->is_hot = hot && store->ops->is_durable(store, key) &&
+                     sherd_hot_read(hot, key, sends, record, &source->hot_frame);
     if (source->is_hot) return 0;
 
     int rc = sherd_records_load(k->records, key, must_load_shards(k, r), record);
 
-    if (rc < 0 || record->count == 0) return rc;
+    if (rc < 0) return rc;
+    if (hot && sends)
+        sherd_hot_offer(hot, key, record,
+                        record->count == 0 ? NULL : frame_of(store, source, record->entries));
+    if (record->count == 0) return 0;
     if (store->unreadable != 0) source->flags |= SHERD_ANSWER_DAMAGED;
-    if (hot && sends && store->seen <= store->durable)
-        sherd_hot_offer(hot, key, record, store->ops->frame(store, record->entries[0].handle));
     if (r->kind != SHERD_READ || (r->flags & SHERD_CHECK) == 0) return 0;
     hot = sherd_stores_hot(k->stores, r->partition);
     if (hot && sherd_hot_check(hot, key)) source->flags |= SHERD_ANSWER_HOT;
     return 0;
-}
-
-static zmq_msg_t *frame_of(struct sherd_store *store, const struct source *source,
-                           const struct sherd_entry *e)
-{
-    if (source->is_hot) return source->hot_frame;
-    return e->shard.data && e->handle ? store->ops->frame(store, e->handle) : NULL;
 }
 
 static void add_answer(struct sherd_key_requests *k, const struct sherd_request *r,

@@ -243,18 +243,21 @@ static void move_to_back(struct share *share, struct copy *copy)
     TAILQ_INSERT_TAIL(&share->copies, copy, link);
 }
 
+static void note_read(struct sherd_hot *hot, uint64_t hash, uint64_t *outcomes)
+{
+    sherd_frequency_fit(&hot->frequency, hot->count);
+    sherd_frequency_note(&hot->frequency, hash);
+    ++*outcomes;
+}
+
 bool sherd_hot_read(struct sherd_hot *hot, const struct sherd_store_key *key, bool with_shard,
                     struct sherd_record *record, zmq_msg_t **frame)
 {
     struct share *share = hot->tables[key->partition].share;
     struct copy *copy = find(hot, key);
 
-    if (with_shard) {
-        sherd_frequency_fit(&hot->frequency, hot->count);
-        sherd_frequency_note(&hot->frequency, key->hash);
-        ++*(copy ? &share->stats.hits : &share->stats.misses);
-    }
     if (!copy) return false;
+    if (with_shard) note_read(hot, key->hash, &share->stats.hits);
     move_to_back(share, copy);
     record->promised = copy->promised;
     record->refused = copy->refused;
@@ -345,12 +348,13 @@ void sherd_hot_offer(struct sherd_hot *hot, const struct sherd_store_key *key,
                      const struct sherd_record *record, zmq_msg_t *frame)
 {
     const struct sherd_entry *e = &record->entries[0];
+    struct table *table = &hot->tables[key->partition];
+    struct share *share = table->share;
 
+    note_read(hot, key->hash, &share->stats.misses);
     if (record->count != 1 || !e->committed || !e->has_shard || !e->shard.data || find(hot, key))
         return;
 
-    struct table *table = &hot->tables[key->partition];
-    struct share *share = table->share;
     size_t bytes = sizeof(struct copy) + BESIDE_BYTES + key->key.size + e->shard.size +
                    (frame ? sizeof(*frame) + FRAME_BYTES : 0);
 

@@ -46,7 +46,7 @@ const struct sherd_hot_stats *sherd_hot_stats(const struct sherd_hot *hot, uint1
 
 /* Returns false if there is no copy. Otherwise it fills *record, whose entry has no handle, and
  * sets *frame as frame() of store.h does. Both are valid until the next call on this module.
- * `with_shard`: the reader wants the shard, so this counts as a hit or a miss. */
+ * `with_shard`: the reader wants the shard, so a copy counts as a hit. */
 bool sherd_hot_read(struct sherd_hot *hot, const struct sherd_store_key *key, bool with_shard,
                     struct sherd_record *record, zmq_msg_t **frame);
 
@@ -56,8 +56,9 @@ bool sherd_hot_has(struct sherd_hot *hot, const struct sherd_store_key *key);
 /* The same, but a copy that does not fit its CRC is dropped first. */
 bool sherd_hot_check(struct sherd_hot *hot, const struct sherd_store_key *key);
 
-/* After a miss: may promote the record, which was just loaded with its shard. `frame` is that of
- * its first entry, which is shared instead of copied, or NULL. */
+/* Counts a miss, and may promote the record, which was just loaded with its shard. A read that
+ * waits for the disk is served several times, and only the last of them gets here. `frame` is that
+ * of the first entry, which is shared instead of copied, or NULL. */
 void sherd_hot_offer(struct sherd_hot *hot, const struct sherd_store_key *key,
                      const struct sherd_record *record, zmq_msg_t *frame);
 

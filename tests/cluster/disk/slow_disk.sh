@@ -19,7 +19,8 @@ SHERD_SERVER=$(faulty "$SHERD_SERVER")
 cluster_up --nodes 1 --code 1+0 --store disk
 expect 0 sherd ns create quick --kind cache --tier memory
 head -c 100000 /dev/urandom >"$work/value"
-expect 0 sherd set cold --file "$work/value"
+expect 0 sherd ns create warm --hot 10%
+expect 0 sherd -n warm set cold --file "$work/value"
 expect 0 sherd set settled apple
 stop_servers
 expect 0 sherd cluster up --dir "$cluster"
@@ -29,7 +30,7 @@ memory_and_status_answer before
 
 echo '== a read hangs'
 echo 'hang pread' >"$work/fault"
-sherd get cold --timeout 60s >"$work/waited" 2>&1 &
+sherd -n warm get cold --timeout 60s >"$work/waited" 2>&1 &
 reader=$!
 memory_and_status_answer plum
 expect 0 sherd get settled --timeout 30s
@@ -38,6 +39,7 @@ is_waiting $reader
 rm "$work/fault"
 wait $reader || fail "the read has failed: $(cat "$work/waited")"
 cmp -s "$work/waited" "$work/value" || fail "other bytes were read"
+status_says '"hits":0,"misses":1,"promotions":1,' --json # it counts once, however often it waited
 
 echo '== a sync hangs'
 echo 'hang fdatasync' >"$work/fault"

@@ -44,7 +44,11 @@ echo '== a failed sync takes the copies with it'
 expect 0 sherd -n warm set fruit plum
 has fruit plum
 echo EIO >"$work/fault"
-! sherd -n warm set other thing --timeout 500 2>"$err" || fail "the disk does not fail"
+has_failed() { # a write that times out may not have reached the disk
+    ! sherd -n warm set other thing --timeout 500 || fail "the disk does not fail"
+    sherd status --json | grep '"fault":"'
+}
+until_it_works has_failed
 rm "$work/fault"
 until_it_works sherd -n warm set other thing
 expect 0 sherd -n warm where fruit
