@@ -14,6 +14,7 @@ enum {
     RECORD_BYTES = 128,     /* what looking at a record counts beside its shards */
     LOOKUP_BYTES = 1536,    /* ... and the least that a step on disk counts */
     BUSY_LOOKUP_BYTES = 16 << 10,
+    STEPS_A_SHARD = 3, /* at most: itself, and the commits that prepare and decide it */
     TURN_STEPS = 64,
     ROUND_S = 12 * 24 * 3600, /* which leaves two days for pauses */
 };
@@ -70,13 +71,22 @@ static bool step(struct sherd_scrub *scrub)
     return false;
 }
 
+static uint64_t least_of_a_step(const struct sherd_scrub *scrub)
+{
+    return sherd_load_is_busy(scrub->load, scrub->clock->now_ms) ? BUSY_LOOKUP_BYTES : LOOKUP_BYTES;
+}
+
 static void fill_rate(struct sherd_scrub *scrub)
 {
     const struct sherd_store *store = scrub->records->stores->main;
     struct sherd_store_stats stats = {};
 
     if (scrub->follows_size && store->ops->scrub) store->ops->stats(store, &stats);
-    scrub->rate.bytes_per_second = MAX(scrub->bytes_per_second, stats.bytes * 3 / 2 / ROUND_S);
+
+    uint64_t live_bytes = stats.bytes + stats.shards * STEPS_A_SHARD * least_of_a_step(scrub);
+
+    /* A third of the log may be dead. */
+    scrub->rate.bytes_per_second = MAX(scrub->bytes_per_second, live_bytes * 3 / 2 / ROUND_S);
     sherd_rate_fill(&scrub->rate, scrub->clock->now_ms);
 }
 
@@ -113,7 +123,6 @@ static bool load_suspect(struct sherd_scrub *scrub)
 
 static enum sherd_store_finding scrub_disk(struct sherd_scrub *scrub, struct sherd_store *store)
 {
-    uint64_t least = sherd_load_is_busy(scrub->load, scrub->clock->now_ms) ? BUSY_LOOKUP_BYTES : LOOKUP_BYTES;
     uint64_t bytes = 0;
 
     if (scrub->bytes_per_second == 0 || scrub->clock->now_ms < scrub->disk_again_ms ||
@@ -123,7 +132,7 @@ static enum sherd_store_finding scrub_disk(struct sherd_scrub *scrub, struct she
     enum sherd_store_finding finding = store->ops->scrub(store, &bytes, &scrub->suspect);
 
     scrub->bytes += bytes;
-    if (bytes != 0) sherd_rate_take(&scrub->rate, MAX(bytes, least));
+    if (bytes != 0) sherd_rate_take(&scrub->rate, MAX(bytes, least_of_a_step(scrub)));
     if (finding != SHERD_STORE_DONE) return finding;
     scrub->rounds++;
     scrub->disk_again_ms = scrub->clock->now_ms + SCRUB_PAUSE_MS;
