@@ -315,11 +315,8 @@ static void on_node_request(struct sherd_requests *q, const struct sherd_request
     sherd_replies_add_small(q->replies, r, SHERD_NACK, SHERD_REASON_BAD, reply);
 }
 
-enum sherd_lane sherd_requests_lane_of(const struct sherd_requests *q, struct sherd_request *r)
+static bool is_for_one_key(const struct sherd_request *r)
 {
-    struct sherd_store *store = q->metadata->stores->main;
-
-    if (!store->is_impatient) return SHERD_LANE_MEMORY;
     switch (r->kind) {
     case SHERD_PREPARE:
     case SHERD_PROMISE:
@@ -330,7 +327,18 @@ enum sherd_lane sherd_requests_lane_of(const struct sherd_requests *q, struct sh
     case SHERD_ABORT:
     case SHERD_INSERT:
     case SHERD_SHED:
-    case SHERD_DISCARD:
+    case SHERD_DISCARD: return true;
+    default: return false;
+    }
+}
+
+enum sherd_lane sherd_requests_lane_of(const struct sherd_requests *q, struct sherd_request *r)
+{
+    struct sherd_store *store = q->metadata->stores->main;
+
+    if (!store->is_impatient) return SHERD_LANE_MEMORY;
+    switch (is_for_one_key(r) ? SHERD_READ : r->kind) {
+    case SHERD_READ:
     case SHERD_UPLOADED: sherd_key_requests_place(q->keys, r); break;
     case SHERD_CONFIRM:
     case SHERD_FORGET:
@@ -387,22 +395,14 @@ void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r,
     q->counters->requests++;
     if (!is_local && sherd_load_counts(r))
         sherd_load_add(q->load, q->clock->now_ms, SHERD_LOAD_REQUEST_MS);
-    switch (r->kind) {
-    case SHERD_PREPARE:
-    case SHERD_PROMISE:
-    case SHERD_READ:
-    case SHERD_SETTLE:
-    case SHERD_RECALL:
-    case SHERD_COMMIT:
-    case SHERD_ABORT:
-    case SHERD_INSERT:
-    case SHERD_SHED:
-    case SHERD_DISCARD:
+    if (is_for_one_key(r)) {
         sherd_key_requests_place(q->keys, r);
         if (is_current(q, r, reply))
             sherd_key_requests_serve(
                 q->keys, r, (struct sherd_requester){is_local, is_operator(rights)}, frame, reply);
-        break;
+        return;
+    }
+    switch (r->kind) {
     case SHERD_LEASE:
     case SHERD_UPLOADED: on_large_value(q, r, reply); break;
     case SHERD_CONFIRM:
