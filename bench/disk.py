@@ -8,6 +8,7 @@ its runs. The part `large` needs root and version 1 of control groups.
 import argparse
 import contextlib
 import json
+import mmap
 import os
 import statistics
 import subprocess
@@ -98,6 +99,17 @@ def evict(folder: Path) -> None:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
+@contextlib.contextmanager
+def cached(folder: Path) -> Iterator[None]:
+    """Maps the files of a cluster, since a virtual machine may reclaim idle pages at any time."""
+    with contextlib.ExitStack() as maps:
+        for path in folder.glob("*.state/**/*"):
+            with contextlib.suppress(OSError, ValueError), open(path, "rb") as file:
+                maps.enter_context(mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ,
+                                             flags=mmap.MAP_SHARED | mmap.MAP_POPULATE))
+        yield
+
+
 def load(build: Path, options: argparse.Namespace) -> Figures:
     """Loads values of 1 KiB into six nodes, and reads them."""
     records = "--records", options.records
@@ -108,8 +120,9 @@ def load(build: Path, options: argparse.Namespace) -> Figures:
         loaded = options.records * 1024
         figures["device bytes for each byte"] = (device_bytes(c.folder) - before) / loaded
         figures["disk bytes for each byte"] = c.disk_bytes() / loaded
-        c.bench(*read)
-        figures["cached reads, a second"] = c.bench(*read)["ops_s"]
+        with cached(c.folder):
+            c.bench(*read)
+            figures["cached reads, a second"] = c.bench(*read)["ops_s"]
     return figures
 
 
