@@ -260,8 +260,10 @@ int sherd_disk_reader_get(struct sherd_disk_reader *r, struct sherd_bytes key,
     if (rc < 0) return rc;
     r->value = rocksdb_get_pinned(r->index->db, r->index->reads[r->is_impatient], key.data,
                                   key.size, &message);
-    if (r->value) value->data = rocksdb_pinnableslice_value(r->value, &value->size);
-    return error_of(r->index, message);
+    if (!r->value) return error_of(r->index, message);
+    value->data = rocksdb_pinnableslice_value(r->value, &value->size);
+    /* No stored value is empty. RocksDB gives one if it would have to open the key's file. */
+    return value->size == 0 ? -EINPROGRESS : 0;
 }
 
 /* Gives the reader a cursor that ends with the range of this key. Without that bound, a seek would
@@ -286,6 +288,9 @@ static int open_cursor(struct sherd_disk_reader *r, struct sherd_bytes key)
     c->is_placed = false;
     c->end_size = size;
     rocksdb_readoptions_set_iterate_upper_bound(c->options, memcpy(c->end, end, size), size);
+    /* Nobody reads a removed range. While it heeds them, RocksDB 7.8 takes a file whose first block
+     * it cannot get for the end of its level, and reports no error. */
+    rocksdb_readoptions_set_ignore_range_deletions(c->options, true);
     if (r->is_impatient) rocksdb_readoptions_set_read_tier(c->options, BLOCK_CACHE_TIER);
     c->iterator = rocksdb_create_iterator(r->index->db, c->options);
     return 0;

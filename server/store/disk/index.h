@@ -60,8 +60,8 @@ int sherd_disk_reader_next(struct sherd_disk_reader *r, struct sherd_bytes *key,
 /* ---- writing ---- */
 
 /* Keys are put in ascending order, and an empty value deletes. Removing deletes the older keys from
- * `from` up to, but without, `to`. A failure is kept for sherd_disk_index_finish(), which adds all
- * of it to the index, or nothing. */
+ * `from` up to, but without, `to`; seeks may still find them. A failure is kept for
+ * sherd_disk_index_finish(), which adds all of it to the index, or nothing. */
 void sherd_disk_index_put(struct sherd_disk_index *x, struct sherd_bytes key,
                           struct sherd_bytes value);
 void sherd_disk_index_remove(struct sherd_disk_index *x, struct sherd_bytes from,

@@ -9,6 +9,7 @@ sherd_add_support(sherd_disk_fixture unit/server/store/disk/fixture.c unit/serve
 set(disk sherd_disk_fixture sherd_store_model)
 sherd_add_test(unit store_disk TIMEOUT 300 LINKS ${disk} LABELS tsan)
 sherd_add_test(unit store_disk_damage TIMEOUT 300 LONG_ARGS 5000 LINKS ${disk})
+sherd_add_test(unit store_disk_index LINKS ${disk})
 sherd_add_test(unit store_disk_faults TIMEOUT 300 SOURCES support/io_fault.c
   LINKS ${disk} ${CMAKE_DL_LIBS})
 sherd_add_test(unit store_disk_power PLAIN TIMEOUT 300 LONG_ARGS 1000
