@@ -174,7 +174,8 @@ int sherd_disk_engine_step(struct sherd_disk_engine *e, uint64_t awaited)
 
     uint64_t now_us = sherd_clock_now_us();
 
-    if (e->checkpoint.result == -ENOTRECOVERABLE) e->broken = -ENOTRECOVERABLE;
+    if (!e->checkpoint.job.is_busy && e->checkpoint.result == -ENOTRECOVERABLE)
+        e->broken = -ENOTRECOVERABLE;
     if (e->broken < 0) return e->broken;
     if (s->log.failure < 0 || e->refused < 0) return undo(e);
     if (e->was_written) e->written_us = now_us;
