@@ -92,9 +92,9 @@ def device_bytes(folder: Path) -> int:
 
 
 def evict(folder: Path) -> None:
-    """Takes the files of a cluster out of the page cache."""
+    """Takes the files in a folder out of the page cache."""
     os.sync()
-    for path in folder.glob("*.state/**/*"):
+    for path in filter(Path.is_file, folder.glob("**/*")):
         with contextlib.suppress(OSError), open(path, "rb") as file:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 

@@ -19,6 +19,7 @@ enum {
     EVENTS_MAX = 64,
     IDLE_WAIT_MS = 1000,
     STATUS_OK = 200,
+    STATUS_PARTIAL = 206,
     STATUS_MISSING = 404,
 };
 
@@ -56,6 +57,11 @@ static long status_of(const struct connection *c)
     return status;
 }
 
+static bool has_succeeded(const struct connection *c)
+{
+    return status_of(c) == (c->request.is_range ? STATUS_PARTIAL : STATUS_OK);
+}
+
 static bool keep_text(struct connection *c, const char *data, size_t size)
 {
     size_t needed = c->text_size + size + 1;
@@ -81,7 +87,7 @@ static size_t on_body(const char *data, size_t one, size_t size, void *context)
     const struct bench_s3_request *r = &c->request;
 
     (void)one;
-    if (!is_compared(r) || status_of(c) != STATUS_OK) return keep_text(c, data, size) ? size : 0;
+    if (!is_compared(r) || !has_succeeded(c)) return keep_text(c, data, size) ? size : 0;
     if (size > r->size - c->compared || memcmp(data, r->bytes + c->compared, size) != 0)
         c->differs = true;
     else
@@ -260,7 +266,7 @@ static int start_next(struct bench_s3_pool *pool, const struct bench_s3_load *lo
 {
     struct connection *c = &pool->connections[index];
     struct bench_s3_request *r = &c->request;
-    char url[BASE_MAX + BENCH_S3_TARGET_MAX];
+    char url[BASE_MAX + BENCH_S3_TARGET_MAX], range[48];
 
     *r = (struct bench_s3_request){0};
     if (!load->next(load->context, index, r)) return 0;
@@ -274,7 +280,9 @@ static int start_next(struct bench_s3_pool *pool, const struct bench_s3_load *lo
     } else {
         curl_easy_setopt(c->curl, CURLOPT_HTTPGET, 1L);
     }
+    snprintf(range, sizeof(range), "%zu-%zu", r->first, r->first + r->size - 1);
     if (curl_easy_setopt(c->curl, CURLOPT_CUSTOMREQUEST, r->is_put ? "PUT" : NULL) ||
+        curl_easy_setopt(c->curl, CURLOPT_RANGE, r->is_range ? range : NULL) ||
         curl_easy_setopt(c->curl, CURLOPT_URL, url) || curl_multi_add_handle(pool->multi, c->curl))
         return bench_fail(BENCH_ENVIRONMENT, "libcurl does not take the request");
     pool->in_flight++;
@@ -314,7 +322,7 @@ static int finish(struct bench_s3_pool *pool, const struct bench_s3_load *load,
     if (result != CURLE_OK)
         return fail_request(pool, c, is_unreached ? BENCH_ENVIRONMENT : BENCH_FAILED,
                             curl_easy_strerror(result));
-    if (status_of(c) != STATUS_OK && !reply.is_missing) return fail_status(pool, c, reply.text);
+    if (!has_succeeded(c) && !reply.is_missing) return fail_status(pool, c, reply.text);
     if (is_compared(r) && (c->differs || c->compared != r->size))
         return fail_request(pool, c, BENCH_FAILED, "these are not the bytes that were stored");
     wrong = load->take(load->context, index, &reply);

@@ -22,6 +22,8 @@ struct bench_s3_request {
     char target[BENCH_S3_TARGET_MAX]; /* after the bucket, encoded, with parameters in order */
     const unsigned char *bytes;       /* what a PUT sends, or a GET must receive; NULL: any text */
     size_t size;
+    bool is_range; /* a GET of `size` bytes from `first` on */
+    size_t first;
     bool may_be_missing; /* 404 is no failure */
 };
 

@@ -15,22 +15,22 @@ enum {
     DEPTH_MAX = 512,
 };
 
-static const char *const step_names[] = {[BENCH_S3_LOAD] = "load",
-                                         [BENCH_S3_PUT] = "put",
-                                         [BENCH_S3_GET] = "get",
-                                         [BENCH_S3_LIST] = "list"};
+static const char *const step_names[] = {[BENCH_S3_LOAD] = "load",   [BENCH_S3_PUT] = "put",
+                                         [BENCH_S3_GET] = "get",     [BENCH_S3_LIST] = "list",
+                                         [BENCH_S3_RANGE] = "range", [BENCH_S3_ONCE] = "once"};
 
 static int choose_steps(const char *names, bool chosen[LEN(step_names)])
 {
     for (size_t i = 0; i < LEN(step_names); i++)
-        chosen[i] = names == NULL;
+        chosen[i] = names == NULL && i <= BENCH_S3_LIST;
     while (names != NULL) {
         size_t length = strcspn(names, ","), i = 0;
         while (i < LEN(step_names) &&
                (strlen(step_names[i]) != length || strncasecmp(names, step_names[i], length) != 0))
             i++;
         if (i == LEN(step_names))
-            return bench_fail(BENCH_USAGE, "--steps takes load, put, get and list, not '%.*s'",
+            return bench_fail(BENCH_USAGE,
+                              "--steps takes load, put, get, list, range and once, not '%.*s'",
                               (int)length, names);
         chosen[i] = true;
         names = names[length] == ',' ? names + length + 1 : NULL;
@@ -63,7 +63,8 @@ static void print_row(const struct row *row, const struct bench_s3_work *work, b
     size_t median = bench_median(row->rates, row->runs);
     const struct bench_s3_result *r = &row->results[median];
     double rate = row->rates[median];
-    double mb_s = row->step == BENCH_S3_LIST ? 0 : rate * (double)work->size / 1e6;
+    bool is_whole = row->step != BENCH_S3_LIST && row->step != BENCH_S3_RANGE;
+    double mb_s = is_whole ? rate * (double)work->size / 1e6 : 0;
     double p50 = (double)bench_histogram_quantile(&r->latencies, 0.5) / 1e6;
     double p99 = (double)bench_histogram_quantile(&r->latencies, 0.99) / 1e6;
     double client_us = (double)r->cpu_ns / 1e3 / (double)r->objects;
@@ -86,7 +87,7 @@ static void print_row(const struct row *row, const struct bench_s3_work *work, b
 static int measure(const struct bench_options *o, struct bench_s3_pool *pool,
                    const struct bench_s3_work *work, enum bench_s3_step step)
 {
-    size_t runs = step == BENCH_S3_LOAD ? 1 : (size_t)o->runs;
+    size_t runs = step == BENCH_S3_LOAD || step == BENCH_S3_ONCE ? 1 : (size_t)o->runs;
     struct row *row = calloc(1, sizeof(*row) + runs * sizeof(row->results[0]));
     int code = 0;
 
@@ -138,6 +139,8 @@ const struct bench_command bench_s3 = {
         "`load` writes the records: by default 2000, or as many as make 1 GiB. `get` reads them\n"
         "and checks every byte, and `list` checks every key. `put` writes new objects. A run\n"
         "lasts 2s by default. All objects are left in the bucket.\n"
+        "Two steps run only if --steps names them: `range` reads 4 KiB of a record, and `once`\n"
+        "reads each record one time.\n"
         "The keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. AWS_REGION,\n"
         "AWS_SESSION_TOKEN and AWS_CA_BUNDLE are used if they are set.\n\n"
         "  sherd-bench s3 --endpoint http://127.0.0.1:9000 --size 64KiB\n",

@@ -1,4 +1,4 @@
-/* steps.c - load, put, get and list.
+/* steps.c - the loads.
  *
  * Object number N is a window into one run of random bytes that begins at byte N. So objects differ
  * throughout, and none has to be made before it is sent or compared. */
@@ -15,6 +15,7 @@
 
 enum {
     WINDOWS = 1 << 16,
+    RANGE_BYTES = 4096,
     PREFIX_MAX = 64,
     NUMBER_DIGITS = 10,
     TOKEN_MAX = BENCH_S3_TARGET_MAX - 256,
@@ -120,6 +121,26 @@ static bool next_get(void *context, size_t connection, struct bench_s3_request *
     return !is_over(r) && name_object(r, number, false, out);
 }
 
+static bool next_range(void *context, size_t connection, struct bench_s3_request *out)
+{
+    struct run *r = context;
+
+    if (!next_get(r, connection, out)) return false;
+    if (out->size <= RANGE_BYTES) return true;
+    out->is_range = true;
+    out->first = bench_random_next(&r->random) % (out->size - RANGE_BYTES + 1);
+    out->bytes += out->first;
+    out->size = RANGE_BYTES;
+    return true;
+}
+
+static bool next_once(void *context, size_t, struct bench_s3_request *out)
+{
+    struct run *r = context;
+
+    return r->started < r->work->records && name_object(r, r->started, false, out);
+}
+
 static const char *take_object(void *context, size_t connection, const struct bench_s3_reply *reply)
 {
     struct run *r = context;
@@ -201,10 +222,12 @@ static void choose_prefix(struct run *r, enum bench_s3_step step)
 static int time_run(struct bench_s3_pool *pool, struct run *r, enum bench_s3_step step)
 {
     const struct bench_s3_load loads[] = {
-        [BENCH_S3_LOAD] = {next_load, take_object, r},
-        [BENCH_S3_PUT] = {next_put,  take_object, r},
-        [BENCH_S3_GET] = {next_get,  take_object, r},
-        [BENCH_S3_LIST] = {next_page, take_page,   r}
+        [BENCH_S3_LOAD] = {next_load,  take_object, r},
+        [BENCH_S3_PUT] = {next_put,   take_object, r},
+        [BENCH_S3_GET] = {next_get,   take_object, r},
+        [BENCH_S3_LIST] = {next_page,  take_page,   r},
+        [BENCH_S3_RANGE] = {next_range, take_object, r},
+        [BENCH_S3_ONCE] = {next_once,  take_object, r},
     };
     uint64_t began = bench_now_ns(), cpu = bench_cpu_ns();
     int code;

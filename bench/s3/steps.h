@@ -5,7 +5,15 @@
 #include "bench/report/histogram.h"
 #include "bench/s3/pool.h"
 
-enum bench_s3_step { BENCH_S3_LOAD, BENCH_S3_PUT, BENCH_S3_GET, BENCH_S3_LIST };
+enum bench_s3_step {
+    BENCH_S3_LOAD,
+    BENCH_S3_PUT,
+    BENCH_S3_GET,
+    BENCH_S3_LIST,
+    /* These run only if they are named. */
+    BENCH_S3_RANGE,
+    BENCH_S3_ONCE,
+};
 
 struct bench_s3_work {
     size_t size, connections;

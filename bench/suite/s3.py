@@ -1,96 +1,120 @@
-"""S3 next to MinIO, through `sherd-bench s3`. Both use 4+2 on the disk of $TMPDIR, and sync their writes."""
+"""S3 next to other servers, through `sherd-bench s3` and s5cmd."""
 
-import collections
 import contextlib
 import functools
-import json
 import os
-import urllib.request
+import time
+from collections.abc import Callable
+from typing import Any
 
-import network
-from harness import HOST, Cluster, background, in_turn, is_wanted, needs, program, ratio, require, run, scratch, wait_for
+from disk import evict
+from harness import background, in_turn, is_wanted, needs, ratio, run, scratch
+from suite import s3_servers
+from suite.s3_servers import Options, Server, Stack
 
-Size = collections.namedtuple("Size", "name records steps")
+# A size, how many objects `get` reads, and the steps.
 SIZES = [
-    Size("1 KiB", 2000, ("put", "get", "list")),
-    Size("64 KiB", 500, ("put", "get")),
-    Size("1 MiB", 100, ("put", "get")),
-    Size("64 MiB", 8, ("put", "get")),
+    ("1 KiB", 2000, ("put", "get", "list")),
+    ("64 KiB", 500, ("put", "get")),
+    ("1 MiB", 100, ("put", "get")),
+    ("16 MiB", 16, ("put", "get")),
+    ("64 MiB", 4, ("put", "get")),
 ]
-MINIO_PORT = 9000
-MINIO_KEYS = "benchmark", "benchmark-secret"  # It listens only in the benchmark's own network.
+LARGE, LARGE_COUNT, SMALL, SMALL_COUNT = "16 MiB", 16, "1 KiB", 500
 
 
-class Server:
-    def __init__(self, options, address, keys):
-        self.options, self.endpoint = options, f"http://{address}"
-        self.environment = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
-        self.environment |= {"AWS_ACCESS_KEY_ID": keys[0], "AWS_SECRET_ACCESS_KEY": keys[1]}
-
-    def rate(self, step, size, records):
-        words = ["s3", "--endpoint", self.endpoint, "--steps", step, "--size", size.replace(" ", "")]
-        words += ["--records", records, "--runs", 1, "--json"]
-        words += ["--depth", 2, "--duration", "20ms"] if self.options.quick else ["--duration", "1s"]
-        os.sync()  # What one server has left unwritten is not to slow the next.
-        return json.loads(run(program(self.options, "sherd-bench"), *words, env=self.environment))["objects_per_s"]
+def compare(options: Options, servers: dict[str, Server], measure: Callable[[Server], float],
+            heading: str) -> dict[str, Any]:
+    """The cells of a row. The first server is sherd."""
+    sides = [functools.partial(measure, server) for server in servers.values()]
+    ours, *others = in_turn(options.runs, *sides)
+    return {heading: ours} | {f"Times {name}": ratio(ours, theirs)
+                              for name, theirs in zip(list(servers)[1:], others)}
 
 
-def start_sherd(stack, options):
-    cluster = Cluster(stack, options, "--store", "disk")
-    user = json.loads(cluster.sherd(*"user add bench --role admin --s3 --json".split(), cwd=cluster.folder))
-    _, ports = cluster.gateway(stack, ["s3"])
-    return Server(options, f"{HOST}:{ports['s3']}", (user["access_key"], user["secret_key"]))
+def rate_of(step: str, size: str, records: int, server: Server) -> float:
+    """Reads are measured from the page cache."""
+    if step in ("get", "range"):
+        server.figures("once", size, records)
+    return server.rate(step, size, records)
 
 
-def start_minio(stack, options, folder, places, drives):
-    """Starts a process at each place, which is an address and the words that enter its host."""
-    environment = {
-        "PATH": os.environ["PATH"],
-        "HOME": folder,
-        "MINIO_ROOT_USER": MINIO_KEYS[0],
-        "MINIO_ROOT_PASSWORD": MINIO_KEYS[1],
-        "MINIO_STORAGE_CLASS_STANDARD": "EC:2",
-        "MINIO_CI_CD": "1",  # It otherwise refuses folders on the system's disk.
-        "MINIO_UPDATE": "off",
-        "MINIO_BROWSER": "off",
+def add_rates(options: Options, results: Any, table: str, servers: dict[str, Server]) -> None:
+    for size, count, steps in [each for each in SIZES if is_wanted(options, each[0])]:
+        records = 2 if options.quick else count
+        for server in servers.values():
+            server.rate("load", size, records)
+        for step in steps:
+            cells = compare(options, servers, functools.partial(rate_of, step, size, records),
+                            "sherd, objects/s")
+            results.add(table, {"Operation": f"{step} {size}"} | cells)
+
+
+def measure_rates(stack: Stack, options: Options, results: Any) -> None:
+    needs(options.minio, "weed", "garage")
+    add_rates(options, results, "s3", {
+        "sherd": s3_servers.sherd(stack, options),
+        "one MinIO": s3_servers.one_minio(stack, options),
+        "six MinIO": s3_servers.six_minios(stack, options),
+        "SeaweedFS": s3_servers.seaweedfs(stack, options),
+        "Garage": s3_servers.garage(stack, options)})
+
+
+def measure_with_keys(stack: Stack, options: Options, results: Any) -> None:
+    needs(options.minio, "openssl")
+    certificates = s3_servers.make_certificates(stack)
+    add_rates(options, results, "s3-keys", {
+        "sherd": s3_servers.sherd(stack, options, certificates),
+        "six MinIO": s3_servers.six_minios(stack, options, certificates)})
+
+
+def uncached_rate(size: str, records: int, server: Server) -> float:
+    evict(server.folder)
+    return server.rate("once", size, records)
+
+
+def p99_beside(step: str, small: int, large: int, server: Server) -> float:
+    """Of small reads, one at a time, while four large requests are in flight."""
+    with contextlib.ExitStack() as stack:
+        words = server.command(step, LARGE, large, "--depth", 4, "--duration", "1500ms")
+        load = background(stack, *words, env=server.environment,
+                          stdout=stack.enter_context(open(os.devnull, "w")))
+        p99_ms = server.figures("get", SMALL, small, "--depth", 1)["p99_ms"]
+        load.wait()
+    return p99_ms
+
+
+def s5cmd_rate(words: tuple[str, ...], megabytes: float, server: Server) -> float:
+    os.sync()
+    began = time.monotonic()
+    run("s5cmd", "--endpoint-url", server.endpoint, "--numworkers", 16, "cp", *words,
+        env=server.environment)
+    return megabytes / (time.monotonic() - began)
+
+
+def measure_uses(stack: Stack, options: Options, results: Any) -> None:
+    needs(options.minio, "s5cmd")
+    servers = {"sherd": s3_servers.sherd(stack, options),
+               "one MinIO": s3_servers.one_minio(stack, options)}
+    small, large = (2, 2) if options.quick else (SMALL_COUNT, LARGE_COUNT)
+    files, copies = scratch(stack), scratch(stack)
+    for number in range(large):
+        (files / str(number)).write_bytes(os.urandom(16 << 20))
+    for server in servers.values():
+        server.rate("load", SMALL, small)
+        server.rate("load", LARGE, large)
+    megabytes, remote = large * (16 << 20) / 1e6, "s3://sherd-bench/s5cmd/"
+    rows: dict[str, Callable[[Server], float]] = {
+        "Ranges of 4 KiB, a second": functools.partial(rate_of, "range", LARGE, large),
+        "Uncached gets of 1 KiB, a second": functools.partial(uncached_rate, SMALL, small),
+        "Uncached gets of 16 MiB, a second": functools.partial(uncached_rate, LARGE, large),
+        "p99 of a small get beside large gets, ms":
+            functools.partial(p99_beside, "get", small, large),
+        "p99 of a small get beside large puts, ms":
+            functools.partial(p99_beside, "put", small, large),
+        "s5cmd uploads, MB/s": functools.partial(s5cmd_rate, (f"{files}/*", remote), megabytes),
+        "s5cmd downloads, MB/s":
+            functools.partial(s5cmd_rate, (f"{remote}*", f"{copies}/"), megabytes),
     }
-    log, opener = folder / "minio.log", urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    output, processes = stack.enter_context(log.open("ab")), []
-    for address, enter in places:
-        words = *enter, options.minio, "server", "--quiet", "--address", f"{address}:{MINIO_PORT}", *drives
-        processes.append(background(stack, *words, env=environment, stdout=output, stderr=output))
-
-    def is_healthy(address):
-        require(all(each.poll() is None for each in processes), f"MinIO has ended:\n{log.read_text()[-2000:]}")
-        with contextlib.suppress(OSError), opener.open(f"http://{address}:{MINIO_PORT}/minio/health/cluster", timeout=5):
-            return True
-        return False
-
-    for address, _ in places:
-        wait_for("MinIO", functools.partial(is_healthy, address), patience_s=120)
-    return Server(options, f"{places[0][0]}:{MINIO_PORT}", MINIO_KEYS)
-
-
-def start_one_minio(stack, options, folder):
-    return start_minio(stack, options, folder, [(HOST, ())], [folder / "{1...6}"])
-
-
-def start_six_minios(stack, options, folder):
-    hosts = network.make_hosts(stack, 6, mtu=65000)  # like loopback, which sherd's servers use here
-    drives = [f"http://{host.address}:{MINIO_PORT}{folder}/{host.port}" for host in hosts]
-    return start_minio(stack, options, folder, [(host.address, host.enter) for host in hosts], drives)
-
-
-def measure(stack, options, results):
-    needs(options.minio)
-    servers = [start_sherd(stack, options)]
-    servers += [start(stack, options, scratch(stack)) for start in (start_one_minio, start_six_minios)]
-    for size in [size for size in SIZES if is_wanted(options, size.name)]:
-        records = 2 if options.quick else size.records
-        for server in servers:
-            server.rate("load", size.name, records)
-        for step in size.steps:
-            sides = [functools.partial(server.rate, step, size.name, records) for server in servers]
-            ours, one, six = in_turn(options.runs, *sides)
-            row = {"Operation": f"{step} {size.name}", "sherd, objects/s": ours}
-            results.add("s3", row | {"Times one MinIO": ratio(ours, one), "Times six MinIO": ratio(ours, six)})
+    for name, measure in rows.items():
+        results.add("s3-uses", {"Figure": name} | compare(options, servers, measure, "sherd"))

@@ -5,7 +5,7 @@ import json
 import os
 
 from harness import Cluster, is_wanted, needs, program, run, scratch
-from suite import s3
+from suite import s3_servers
 from suite.loopback import MEMORY, shape, start_unordered
 
 KEY = "--key", 24
@@ -40,10 +40,9 @@ def measure_memory(_stack, options, results):
 
 def measure_disk(outer, options, results):
     needs(options.minio)
-    folder = scratch(outer)
-    minio = s3.start_one_minio(outer, options, folder)
+    minio = s3_servers.one_minio(outer, options)
     minio.rate("load", "1", 1)  # makes the bucket
-    buckets = list(folder.glob("*/sherd-bench"))
+    buckets = list(minio.folder.glob("*/sherd-bench"))
     for size in [size for size in ON_DISK if is_wanted(options, size)]:
         records, objects = ON_DISK[size][0], 2 if options.quick else ON_DISK[size][1]
         with contextlib.ExitStack() as stack:

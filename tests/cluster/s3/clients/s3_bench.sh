@@ -31,6 +31,9 @@ expect 0 bench --records 1001 --size 0 --runs 1 --json
 [ "$(wc -l <"$out")" -eq 4 ] || fail "not one line for each step: $(cat "$out")"
 expect 0 bench --records 1 --size 3MiB
 prints '1 objects of 3145728 bytes, 4 in flight'
+expect 0 bench --records 1 --size 3MiB --steps range,once --json
+prints '"step":"range"'
+prints '"step":"once","size":3145728,"records":1,"depth":4,"objects":1,'
 
 echo '== one wrong byte, a short object and a missing key'
 object=s3://sherd-bench/load-3145728-1/0000000000

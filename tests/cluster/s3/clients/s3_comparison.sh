@@ -1,11 +1,14 @@
 #!/bin/sh
-# s3_comparison.sh: the sections of the benchmark that need MinIO measure each of their rows.
+# s3_comparison.sh: the sections of the benchmark that need other S3 servers measure each of their rows.
 . tests/cluster/s3/s3.sh
 
-minio=${SHERD_TEST_TOOLS:+$SHERD_TEST_TOOLS/bin/}minio
-needs "$minio"
+PATH=$PATH${SHERD_TEST_TOOLS:+:$SHERD_TEST_TOOLS/bin}
+for tool in minio weed garage s5cmd; do needs $tool; done
 unshare -rn true || exit 77
-expect 0 bench/performance.py "$SHERD_BUILD" --only suite.s3 --only suite.disk --quick \
-    --minio "$minio" --size 1KiB --size 1MiB
-[ "$(grep -cE '^s3: .*Times six MinIO: [0-9]' "$out")" -eq 5 ] || fail "not five rates: $(cat "$out")"
-[ "$(grep -cE '^disk: .*MinIO: [1-9]' "$out")" -eq 2 ] || fail "not two sizes: $(cat "$out")"
+expect 0 bench/performance.py "$SHERD_BUILD" --only suite.s3 --only suite.s3-keys --only suite.s3-uses \
+    --only suite.disk --quick --size 1KiB --size 1MiB
+has_rows() { [ "$(grep -cE "$2" "$out")" -eq "$1" ] || fail "not $1 rows like '$2': $(cat "$out")"; }
+has_rows 5 '^s3: .*Times six MinIO: [0-9].*Times Garage: [0-9]'
+has_rows 5 '^s3-keys: .*Times six MinIO: [0-9]'
+has_rows 7 '^s3-uses: .*Times one MinIO: [0-9]'
+has_rows 2 '^disk: .*MinIO: [1-9]'
