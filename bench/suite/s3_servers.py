@@ -14,12 +14,11 @@ import subprocess
 import urllib.request
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any
 
 import network
 from harness import HOST, Cluster, attempt, background, program, require, run, scratch, wait_for
 
-Stack = contextlib.ExitStack[Any]
+Stack = contextlib.ExitStack
 Options = argparse.Namespace
 
 KEYS = "GK" + "b" * 24, "c" * 64  # in the form that Garage demands
@@ -43,7 +42,8 @@ class Server:
         words: list[object] = [
             program(self.options, "sherd-bench"), "s3", "--endpoint", self.endpoint, "--json",
             "--steps", step, "--size", size.replace(" ", ""), "--records", records, "--runs", 1]
-        words += ["--depth", 2, "--duration", "20ms"] if self.options.quick else ["--duration", "1s"]
+        quick = ["--depth", "2", "--duration", "20ms"]
+        words += quick if self.options.quick else ["--duration", "1s"]
         return [*words, *more]
 
     def figures(self, step: str, size: str, records: int, *more: object) -> dict[str, float]:
@@ -147,7 +147,7 @@ def six_minios(stack: Stack, options: Options, certificates: Path | None = None)
 def await_first_object(peer: Peer, server: Server) -> Server:
     def takes_one() -> bool:
         peer.check()
-        return bool(attempt(*server.command("load", "1", 1), env=server.environment).returncode == 0)
+        return not attempt(*server.command("load", "1", 1), env=server.environment).returncode
 
     wait_for("the first object", takes_one, every_s=0.5)
     return server
@@ -178,6 +178,7 @@ def garage(stack: Stack, options: Options) -> Server:
     wait_for("Garage", functools.partial(peer.listens, GARAGE_PORT))
     node = run(*tool, "node", "id", "--quiet").partition("@")[0]
     for command in (f"layout assign --zone one --capacity 100G {node}", "layout apply --version 1",
-                    f"key import --yes {KEYS[0]} {KEYS[1]}", f"key allow --create-bucket {KEYS[0]}"):
+                    f"key import --yes {KEYS[0]} {KEYS[1]}",
+                    f"key allow --create-bucket {KEYS[0]}"):
         run(*tool, *command.split())
     return await_first_object(peer, Server(options, peer.folder, f"{HOST}:{GARAGE_PORT}"))

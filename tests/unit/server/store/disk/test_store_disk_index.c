@@ -11,24 +11,28 @@ static struct sherd_bytes key_of(uint64_t number, uint8_t out[SHERD_DISK_NAME_BY
     return sherd_disk_key(SHERD_DISK_RECORDS, (struct sherd_disk_name){.hash = number}, out);
 }
 
-/* Each round after the first overwrites or deletes some of the keys, in files above the older ones.
- */
+/* Each round after the first overwrites or deletes some keys, in files above the older ones. */
+static void write_round(struct sherd_disk_index *index, uint64_t round)
+{
+    uint8_t key[SHERD_DISK_NAME_BYTES];
+
+    for (uint64_t n = 0; n < KEYS; n++) {
+        if (n % round == 0) {
+            model[n] = round > 1 && n % 7 == round ? 0 : round * KEYS + n;
+            sherd_disk_index_put(index, key_of(n, key),
+                                 (struct sherd_bytes){&model[n], model[n] ? sizeof(n) : 0});
+        }
+        if ((n + 1) % KEYS_A_FILE == 0) assert_int_equal(sherd_disk_index_finish(index), 0);
+    }
+}
+
 static void make_index(const struct sherd_disk_folder *folder, unsigned rounds)
 {
     struct sherd_disk_index *index;
-    uint8_t key[SHERD_DISK_NAME_BYTES];
 
     assert_int_equal(sherd_disk_index_open(folder, true, &index), 0);
-    for (uint64_t round = 1; round <= rounds; round++) {
-        for (uint64_t n = 0; n < KEYS; n++) {
-            if (n % round == 0) {
-                model[n] = round > 1 && n % 7 == round ? 0 : round * KEYS + n;
-                sherd_disk_index_put(index, key_of(n, key),
-                                     (struct sherd_bytes){&model[n], model[n] ? sizeof(n) : 0});
-            }
-            if ((n + 1) % KEYS_A_FILE == 0) assert_int_equal(sherd_disk_index_finish(index), 0);
-        }
-    }
+    for (unsigned round = 1; round <= rounds; round++)
+        write_round(index, round);
     sherd_disk_index_close(index);
 }
 
