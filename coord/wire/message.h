@@ -137,7 +137,24 @@ enum sherd_request_flags {
     SHERD_UNSIZED = SHERD_UNNOTICED,
     /* PREPARE of a Finish: it only changes the code of a value, and can wait for a backup. */
     SHERD_RECODES = 256,
+    /* READ with shards: only the bytes that `since` names, unchecked, and only of a settled key. */
+    SHERD_SLICED = 512,
 };
+
+/* A part of a shard. */
+struct sherd_slice_range {
+    uint32_t first, size;
+};
+
+static inline uint64_t sherd_slice_range_encode(struct sherd_slice_range range)
+{
+    return (uint64_t)range.first << 32 | range.size;
+}
+
+static inline struct sherd_slice_range sherd_slice_range_decode(uint64_t since)
+{
+    return (struct sherd_slice_range){(uint32_t)(since >> 32), (uint32_t)since};
+}
 
 /* Why a NACK or a STALE. Append only. */
 enum sherd_reason {
@@ -227,6 +244,11 @@ struct sherd_request {
 static inline bool sherd_request_has_home(const struct sherd_request *r)
 {
     return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_PROVISIONAL) != 0;
+}
+
+static inline bool sherd_request_is_sliced(const struct sherd_request *r)
+{
+    return r->kind == SHERD_READ && (r->flags & SHERD_SLICED) != 0;
 }
 
 /* Of a PREPARE or INSERT. */

@@ -437,7 +437,7 @@ int sherd_wire_put_request(struct sherd_writer_buffer *out, struct sherd_wire_hi
     if (has & VALUE) at = put_value(at, history, r);
     if (has & LIST) at = put_list(at, r);
     if (has & PARTITION) at = sherd_bytes_put_u16(at, r->partition);
-    if (has & SINCE) at = sherd_bytes_put_u64(at, r->since);
+    if ((has & SINCE) || sherd_request_is_sliced(r)) at = sherd_bytes_put_u64(at, r->since);
     if (has & BODY) at = put_body(at, r->body);
     out->size = (size_t)(at - out->data);
     SHERD_ASSERT(out->size <= out->capacity);
@@ -512,7 +512,7 @@ int sherd_wire_next_request(struct sherd_wire_reader *in, struct sherd_request *
     if (has & LIST) take_list(&b, out);
     if (has & PARTITION) out->partition = sherd_bytes_take_u16(&b);
     sherd_bytes_require(&b, out->partition < SHERD_PARTITIONS);
-    if (has & SINCE) out->since = sherd_bytes_take_u64(&b);
+    if ((has & SINCE) || sherd_request_is_sliced(out)) out->since = sherd_bytes_take_u64(&b);
     if (has & BODY)
         out->body = take_body(&b, has & LIST ? SHERD_KEY_BYTES_MAX : SHERD_MESSAGE_BYTES_MAX);
     if (out->flags & REQUEST_HAS_OPTIONS) skip_options(in, &b);

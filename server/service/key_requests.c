@@ -95,6 +95,7 @@ static bool must_load_shards(const struct sherd_key_requests *k, const struct sh
 
     if (r->kind == SHERD_INSERT && may_be_unreadable) return true;
     if (r->kind != SHERD_READ) return sends;
+    if (r->flags & SHERD_SLICED) return false;
     if (sherd_stores_of(k->stores, r->partition)->ops->has_shards_at_hand)
         return (r->flags & SHERD_CHECK) != 0;
     if (may_be_unreadable && (r->flags & SHERD_CHECK)) return true;
@@ -188,7 +189,8 @@ static void note_answer(struct sherd_key_requests *k, const struct sherd_request
 /* Only a user's plain READ may be served from a hot copy. Checks and repairs read the disk. */
 static struct sherd_hot *hot_for(const struct sherd_key_requests *k, const struct sherd_request *r)
 {
-    if (r->kind != SHERD_READ || (r->flags & (SHERD_CHECK | SHERD_SUSPECT | SHERD_UNNOTICED)))
+    if (r->kind != SHERD_READ ||
+        (r->flags & (SHERD_CHECK | SHERD_SUSPECT | SHERD_UNNOTICED | SHERD_SLICED)))
         return NULL;
     return sherd_stores_hot(k->stores, r->partition);
 }
@@ -198,11 +200,51 @@ struct source {
     bool is_hot;
     zmq_msg_t *hot_frame;
     uint8_t flags; /* for an answer with entries */
+    bool has_slice;
+    zmq_msg_t slice;
 };
 
-static zmq_msg_t *frame_of(struct sherd_store *store, const struct source *source,
+static void close_source(struct source *source)
+{
+    if (source->has_slice) zmq_msg_close(&source->slice);
+}
+
+/* The reader checks the bytes. If it gets none, it reads the whole shard, which finds the fault. */
+static int load_slice(struct sherd_key_requests *k, const struct sherd_request *r,
+                      const struct sherd_record *record, struct source *source)
+{
+    struct sherd_store *store = sherd_stores_of(k->stores, r->partition);
+    const struct sherd_slice_range range = sherd_slice_range_decode(r->since);
+    const struct sherd_entry *e = record->entries;
+    int rc;
+
+    if (!(r->flags & SHERD_WITH_SHARD) || record->count != 1 || !e->committed || !e->has_shard ||
+        range.size == 0 || (uint64_t)range.first + range.size > e->shard.size)
+        return 0;
+    if (!e->shard.data)
+        rc = store->ops->load_slice(store, e->handle, range, &source->slice);
+    else if ((rc = zmq_msg_init_size(&source->slice, range.size)) == 0)
+        memcpy(zmq_msg_data(&source->slice), (const uint8_t *)e->shard.data + range.first,
+               range.size);
+    source->has_slice = rc == 0;
+    if (rc != -EINPROGRESS) return 0;
+    k->records->is_waiting = true;
+    return rc;
+}
+
+static void put_slice(struct source *source, struct sherd_answer *answer)
+{
+    for (uint8_t i = 0; i < answer->entry_count; i++)
+        answer->entries[i].shard = (struct sherd_bytes){};
+    if (source->has_slice && answer->entry_count == 1)
+        answer->entries[0].shard =
+            (struct sherd_bytes){zmq_msg_data(&source->slice), zmq_msg_size(&source->slice)};
+}
+
+static zmq_msg_t *frame_of(struct sherd_store *store, struct source *source,
                            const struct sherd_entry *e)
 {
+    if (source->has_slice) return &source->slice;
     if (source->is_hot) return source->hot_frame;
     return e->shard.data && e->handle ? store->ops->frame(store, e->handle) : NULL;
 }
@@ -223,6 +265,7 @@ static int load_record(struct sherd_key_requests *k, const struct sherd_request 
     int rc = sherd_records_load(k->records, key, must_load_shards(k, r), record);
 
     if (rc < 0) return rc;
+    if (sherd_request_is_sliced(r)) return load_slice(k, r, record, source);
     if (hot && sends)
         sherd_hot_offer(hot, key, record,
                         record->count == 0 ? NULL : frame_of(store, source, record->entries));
@@ -235,7 +278,7 @@ static int load_record(struct sherd_key_requests *k, const struct sherd_request 
 }
 
 static void add_answer(struct sherd_key_requests *k, const struct sherd_request *r,
-                       struct sherd_answer *answer, const struct source *source,
+                       struct sherd_answer *answer, struct source *source,
                        struct sherd_router_reply *reply)
 {
     struct sherd_store *store = sherd_stores_of(k->stores, r->partition);
@@ -309,7 +352,7 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r,
     struct sherd_change change;
     struct sherd_answer answer;
     struct sherd_cached cached;
-    struct source source = {0};
+    [[gnu::cleanup(close_source)]] struct source source = {0};
     struct sherd_metering metering;
     enum sherd_space space;
     int rc;
@@ -334,6 +377,7 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r,
     if (may_commit) stood = sherd_last_commit_of(&record);
     sherd_participant_step(&env, r, &record, &change, &answer);
     if (answer.entry_count > 0) answer.flags |= source.flags;
+    if (sherd_request_is_sliced(r)) put_slice(&source, &answer);
     if (sherd_change_is_any(&change) && (rc = keep_change(k, &key, &record, &change, frame)) < 0) {
         count_store_failure(k, rc); /* not stored, so not answered: the sender's deadline decides */
         return false;

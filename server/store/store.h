@@ -215,6 +215,11 @@ struct sherd_store_ops {
      * if that is `awaited`, or has grown old or large. */
     int (*step)(struct sherd_store *s, uint64_t awaited);
 
+    /* Initializes *out with a part of an entry's shard, unchecked, after a load(). Returns -ENOENT
+     * or -EIO if the disk lacks it or does not give it, and -ENOMEM. */
+    int (*load_slice)(struct sherd_store *s, void *handle, struct sherd_slice_range range,
+                      zmq_msg_t *out);
+
     bool (*has_fetched)(const struct sherd_store *s, uint64_t ticket);
 
     /* Whether a load of the key would show nothing that may be undone. */

@@ -30,6 +30,7 @@ struct disk {
 
     struct sherd_disk_buffer before, after; /* of a change, which leaves the views alone */
     uint8_t handles[SHERD_ENTRIES_MAX];     /* a handle is the address of one of these */
+    uint64_t addresses[SHERD_ENTRIES_MAX];  /* of their shards */
     zmq_msg_t frames[SHERD_ENTRIES_MAX];    /* of the entries that `framed` has a bit for */
     uint16_t framed;
     uint8_t key[SHERD_DISK_KEY_BYTES_MAX];
@@ -149,7 +150,7 @@ static int load_shards(struct disk *d, uint16_t partition, uint64_t hash,
         if (item.address == 0) continue;
         d->engine.was_read = true;
 
-        int rc = sherd_disk_fetcher_shard(&d->engine.state.fetcher, &item, &d->frames[i]);
+        int rc = sherd_disk_fetcher_shard(&d->engine.state.fetcher, &item, true, &d->frames[i]);
 
         if (rc == 0) {
             d->framed |= (uint16_t)(1U << i);
@@ -178,6 +179,7 @@ static int show(struct disk *d, struct sherd_stored_record *r, bool with_shards,
     for (uint8_t i = 0; i < out->count; i++) {
         out->entries[i] = r->record.entries[i];
         out->entries[i].handle = &d->handles[i];
+        d->addresses[i] = r->shard_ids[i];
     }
     return 0;
 }
@@ -282,6 +284,17 @@ static zmq_msg_t *disk_frame(struct sherd_store *s, void *handle)
     if (!(d->framed >> i & 1) || zmq_msg_size(&d->frames[i]) <= SHERD_SHARD_SMALL_MAX)
         return nullptr;
     return &d->frames[i];
+}
+
+static int disk_load_slice(struct sherd_store *s, void *handle, struct sherd_slice_range range,
+                           zmq_msg_t *out)
+{
+    struct disk *d = disk_of(s);
+    const struct sherd_disk_item part = {
+        .address = d->addresses[(uint8_t *)handle - d->handles] + range.first, .size = range.size};
+
+    d->engine.was_read = true;
+    return leave(d, sherd_disk_fetcher_shard(&enter(d)->fetcher, &part, false, out));
 }
 
 static void disk_expect(struct sherd_store *s, const struct sherd_store_key *keys, size_t count)
@@ -686,6 +699,7 @@ static const struct sherd_store_ops ops = {
     .generation = disk_generation,
     .summary = disk_summary,
     .step = disk_step,
+    .load_slice = disk_load_slice,
     .has_fetched = disk_has_fetched,
     .is_durable = disk_is_durable,
     .next_of_hash = disk_next_of_hash,

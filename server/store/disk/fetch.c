@@ -40,6 +40,7 @@ static int read_shard(const struct sherd_disk_fetch *x, int fd, int flags, zmq_m
 
     if (n != (ssize_t)(sizeof(header) + x->item.size))
         return flags != 0 ? -EAGAIN : n < 0 ? -EIO : -ENOENT;
+    if (!x->is_whole) return 0;
     /* Without its header no compaction could move it. The repair gives it a new one. */
     return sherd_disk_item_has_header(&x->item, x->owner->log->folder->identity, header) ? 0
                                                                                          : -ENOENT;
@@ -105,10 +106,10 @@ static void on_fetched(struct sherd_disk_job *job)
 }
 
 static struct sherd_disk_fetch *find(struct sherd_disk_fetcher *f, enum sherd_disk_fetch_kind kind,
-                                     uint64_t id)
+                                     uint64_t id, uint32_t size)
 {
     for (struct sherd_disk_fetch *x = f->places; x < f->places + f->used; x++)
-        if (x->id == id && x->kind == kind) return x;
+        if (x->id == id && x->kind == kind && x->item.size == size) return x;
     return nullptr;
 }
 
@@ -178,7 +179,7 @@ static int fetch_key(struct sherd_disk_fetcher *f, enum sherd_disk_fetch_kind ki
                      struct sherd_bytes key)
 {
     uint64_t id = sherd_checksum(key.data, key.size);
-    struct sherd_disk_fetch *x = find(f, kind, id);
+    struct sherd_disk_fetch *x = find(f, kind, id, 0);
 
     if (x && x->job.is_busy) {
         f->ticket = x->ticket;
@@ -245,11 +246,11 @@ static int read_now(struct sherd_disk_fetch *x, int fd, zmq_msg_t *frame)
 }
 
 int sherd_disk_fetcher_shard(struct sherd_disk_fetcher *f, const struct sherd_disk_item *item,
-                             zmq_msg_t *out)
+                             bool is_whole, zmq_msg_t *out)
 {
     const struct sherd_disk_segment *segment =
         sherd_disk_segments_find(&f->log->totals->segments, item->address);
-    struct sherd_disk_fetch *x = find(f, SHERD_DISK_FETCH_SHARD, item->address);
+    struct sherd_disk_fetch *x = find(f, SHERD_DISK_FETCH_SHARD, item->address, item->size);
 
     if (!segment || sherd_disk_item_end(item) > segment->end) return -ENOENT;
     if (x && f->reader->is_impatient) return take_result(x, out);
@@ -258,7 +259,8 @@ int sherd_disk_fetcher_shard(struct sherd_disk_fetcher *f, const struct sherd_di
                                       .kind = SHERD_DISK_FETCH_SHARD,
                                       .id = item->address,
                                       .item = *item,
-                                      .segment = segment->start};
+                                      .segment = segment->start,
+                                      .is_whole = is_whole};
 
     if (zmq_msg_init_size(out, item->size) < 0) return -ENOMEM;
 

@@ -31,7 +31,7 @@ struct sherd_disk_fetch {
     uint64_t segment;
     int fd;
     zmq_msg_t frame;
-    bool was_taken;
+    bool is_whole, was_taken;
 };
 
 /* Set the pointers and the limit, and zero the rest. */
@@ -57,9 +57,10 @@ int sherd_disk_fetcher_seek(struct sherd_disk_fetcher *f, struct sherd_bytes fro
                             struct sherd_bytes *key, struct sherd_bytes *value);
 
 /* Initializes *out with the body of a shard. Returns -ENOENT if it is missing or has lost its
- * header, -EIO if the disk does not give it, and -ENOMEM. */
+ * header, -EIO if the disk does not give it, and -ENOMEM. Unless it `is_whole`, the item is a part
+ * of a shard, and what precedes that is no header. */
 int sherd_disk_fetcher_shard(struct sherd_disk_fetcher *f, const struct sherd_disk_item *item,
-                             zmq_msg_t *out);
+                             bool is_whole, zmq_msg_t *out);
 
 bool sherd_disk_fetcher_has_ended(const struct sherd_disk_fetcher *f, uint64_t ticket);
 
