@@ -1,4 +1,4 @@
-/* ns_find.c - finds the number of a namespace by its name. */
+/* ns_find.c - finds the number of a namespace by its name, or waits for one by its number. */
 #include <bsd/string.h>
 #include <errno.h>
 #include <sherd/async.h>
@@ -15,6 +15,7 @@ struct search {
     struct sherd_alarm alarm;
     uint64_t end_us, ask_us;
     char name[SHERD_NAMESPACE_BYTES_MAX]; /* empty if what was given is no name */
+    uint32_t number;                      /* if not 0, that is wanted in place of a name */
     uint32_t *ns;
     sherd_done_fn *done;
     void *context;
@@ -34,6 +35,8 @@ static const struct sherd_namespace *find(const struct search *s)
 {
     const struct sherd_map *map = sherd_engine_map(s->engine);
 
+    if (map && s->number != 0)
+        return sherd_namespaces_numbered(&map->namespaces, (uint16_t)(s->number - 1));
     return map && s->name[0] != '\0' ? sherd_namespaces_named(&map->namespaces, s->name) : NULL;
 }
 
@@ -45,7 +48,7 @@ static void finish(void *context)
     sherd_done_fn *done = s->done;
     void *done_context = s->context;
 
-    *s->ns = found ? found->id + 1U : 0;
+    if (s->ns) *s->ns = found ? found->id + 1U : 0;
     free_search(s);
     done(done_context, outcome == SHERD_OK && !found ? SHERD_NO_NAMESPACE : outcome);
 }
@@ -68,13 +71,14 @@ static void on_map(void *context)
 {
     struct search *s = context;
 
-    if (find(s) || sherd_engine_map_outcome(s->engine) != SHERD_OK || s->name[0] == '\0')
+    if (find(s) || sherd_engine_map_outcome(s->engine) != SHERD_OK ||
+        (s->name[0] == '\0' && s->number == 0))
         finish(s);
     else
         sherd_engine_set_alarm(s->engine, &s->alarm, s->end_us);
 }
 
-static struct search *start(struct sherd_client *c, const char *name, uint32_t *ns,
+static struct search *start(struct sherd_client *c, const char *name, uint32_t number, uint32_t *ns,
                             sherd_done_fn *done, void *context)
 {
     struct search *s = calloc(1, sizeof(*s));
@@ -85,6 +89,7 @@ static struct search *start(struct sherd_client *c, const char *name, uint32_t *
     s->alarm = (struct sherd_alarm){.ring = finish, .is_ready = has_appeared, .context = s};
     s->end_us = sherd_clock_now_us() + SHERD_NAMESPACE_US;
     if (sherd_namespace_is_name(name)) strlcpy(s->name, name, sizeof(s->name));
+    s->number = number;
     s->ns = ns;
     s->done = done;
     s->context = context;
@@ -97,7 +102,13 @@ int sherd_ns_find_submit(struct sherd_client *c, const char *name, uint32_t *ns,
                          sherd_done_fn *done, void *context)
 {
     if (!done) return -EINVAL;
-    return start(c, name, ns, done, context) ? 0 : -ENOMEM;
+    return start(c, name, 0, ns, done, context) ? 0 : -ENOMEM;
+}
+
+int sherd_ns_await_submit(struct sherd_client *c, uint32_t ns, sherd_done_fn *done, void *context)
+{
+    if (!done || sherd_ns_number(ns) == 0 || sherd_ns_number(ns) > UINT16_MAX) return -EINVAL;
+    return start(c, "", sherd_ns_number(ns), NULL, done, context) ? 0 : -ENOMEM;
 }
 
 int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *ns,
@@ -110,7 +121,7 @@ int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *ns,
     *outcome = SHERD_NO_CLUSTER;
     if (rc < 0) return rc;
 
-    struct search *s = start(c, name, ns, sherd_completion_done, &completion);
+    struct search *s = start(c, name, 0, ns, sherd_completion_done, &completion);
 
     if (!s) return -ENOMEM;
     rc = sherd_engine_poll_until(s->engine, &completion.is_done);

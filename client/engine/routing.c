@@ -27,13 +27,18 @@ static void reject_shard(struct sherd_routing *rt, const struct sherd_run *run,
 static void keep_shards(struct sherd_routing *rt, struct sherd_run *run, struct sherd_answer *a,
                         struct sherd_incoming *in)
 {
+    /* The value's checksum covers the shards of a piece. Their own tell which one is damaged. */
+    bool checks_shards = !run->user || !run->user->internal_shards || run->op.round > 1;
+
     for (uint8_t i = 0; i < a->entry_count; i++) {
         struct sherd_entry *entry = &a->entries[i];
         zmq_msg_t frame;
         bool framed;
 
         if (!entry->shard.data) continue;
-        if (!sherd_piece_is_intact(entry, run->op.partition->k)) {
+        if (checks_shards
+                ? !sherd_piece_is_intact(entry, run->op.partition->k)
+                : !sherd_shard_fits(&entry->meta, run->op.partition->k, entry->shard.size)) {
             reject_shard(rt, run, a, entry);
             continue;
         }

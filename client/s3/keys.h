@@ -36,10 +36,19 @@ enum {
     S3_OBJECT_KEY_MAX = 1024,
     S3_KEY_BUCKET_BYTES = 9, /* before the object's key, in the key of a head or an upload */
     S3_GROUP_BYTES = 16,
-    S3_PIECE_BYTES = 1 << 20,
+    S3_PIECE_BYTES = 2 << 20, /* of a blob, without the checks of its blocks (sherd/piece.h) */
+    S3_PLAIN_PIECE_BYTES = 1 << 20, /* of a plain blob */
 };
 
 #define S3_BLOB_ALL 0 /* in place of a blob's id: the whole group. No blob has this id */
+
+/* A blob with an odd id is plain: its pieces have no checks. Only earlier releases wrote those. */
+static inline bool s3_blob_is_plain(uint64_t id) { return id % 2 != 0; }
+
+static inline size_t s3_blob_piece_bytes(uint64_t id)
+{
+    return s3_blob_is_plain(id) ? S3_PLAIN_PIECE_BYTES : S3_PIECE_BYTES;
+}
 
 struct s3_group {
     uint8_t bytes[S3_GROUP_BYTES];

@@ -220,6 +220,32 @@ int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sher
     return second_rc == -ENODATA ? rc : second_rc;
 }
 
+bool sherd_pieces_take_data(struct sherd_pieces *p, unsigned k, struct sherd_ballot version,
+                            const struct sherd_meta *meta, struct sherd_data_shards *out)
+{
+    struct sherd_piece *found[SHERD_SLOTS_MAX] = {};
+    const void *data[SHERD_SLOTS_MAX];
+
+    if ((meta->flags & (SHERD_META_PACKED | SHERD_META_LARGE)) || meta->attributes_size != 0)
+        return false;
+    for (struct sherd_piece *piece = p->list; piece < p->list + p->count; piece++)
+        if (piece->has_frame && sherd_piece_is_of(piece, version, meta) &&
+            piece->size == sherd_ecc_shard_size(k, meta->size))
+            found[k == 1 ? 0 : piece->slot] = piece; /* at k = 1, each is a copy */
+    for (unsigned i = 0; i < k; i++) {
+        if (!found[i]) return false;
+        data[i] = found[i]->data;
+    }
+    if (sherd_checksum_of_pieces(k, data, meta->size) != meta->checksum) return false;
+    for (; out->count < k; out->count++) {
+        out->shards[out->count] = (struct sherd_bytes){data[out->count], found[0]->size};
+        zmq_msg_init(&out->frames[out->count]);
+        zmq_msg_move(&out->frames[out->count], &found[out->count]->frame);
+    }
+    sherd_pieces_reset(p);
+    return true;
+}
+
 /* ---- out ---- */
 
 /* Of each large shard: copied, encoded and added to its CRC while they are in the cache. */

@@ -76,6 +76,18 @@ int sherd_shards_join(struct sherd_ecc *ecc, const void *const shards[], size_t 
 int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sherd_ballot version,
                       const struct sherd_meta *meta, struct sherd_joined *out);
 
+/* A value as it has arrived. Zero it before first use. */
+struct sherd_data_shards {
+    unsigned count;
+    struct sherd_bytes shards[SHERD_SLOTS_MAX];
+    zmq_msg_t frames[SHERD_SLOTS_MAX]; /* that they lie in */
+};
+
+/* Moves the k data shards of `version` to *out, which must be empty. Returns false, and moves
+ * nothing, unless they are all at hand as frames, hold just the value, and have its checksum. */
+bool sherd_pieces_take_data(struct sherd_pieces *p, unsigned k, struct sherd_ballot version,
+                            const struct sherd_meta *meta, struct sherd_data_shards *out);
+
 /* Zero it before first use. */
 struct sherd_shards {
     unsigned count; /* that differ */

@@ -90,7 +90,8 @@ static void flush_looks(struct search *s)
 
 static void look_at_blob(struct search *s, struct object *object, struct s3_blob blob)
 {
-    for (uint32_t i = 0; goes_on(s) && (uint64_t)i * S3_PIECE_BYTES < blob.size; i++) {
+    for (uint32_t i = 0; goes_on(s) && (uint64_t)i * s3_blob_piece_bytes(blob.id) < blob.size;
+         i++) {
         size_t at = s->look_count++;
 
         s->looks[at] = op_on(s, SHERD_OP_LOOK,

@@ -126,11 +126,30 @@ static int decode(struct sherd_stepper *s, struct sherd_run *run)
     return rc == -EBADMSG && run->lacked_memory ? -ENOMEM : rc;
 }
 
-static void on_decode(struct sherd_stepper *s, struct sherd_run *run)
+/* Gives the caller the data shards in place of the value, if it takes them and is the only one. */
+static bool hand_over_shards(struct sherd_run *run)
+{
+    const struct sherd_operation *op = &run->op;
+
+    if (!run->user || !run->user->internal_shards || sherd_sharing_first_rider(run) ||
+        !sherd_pieces_take_data(&run->pieces, sherd_meta_k(&op->found, op->k), op->version,
+                                &op->found, run->user->internal_shards))
+        return false;
+    run->found.size = op->found.size;
+    return true;
+}
+
+static int decode_found(struct sherd_stepper *s, struct sherd_run *run)
 {
     int rc = decode(s, run);
 
-    if (rc == 0) rc = sherd_run_keep_found(run);
+    return rc < 0 ? rc : sherd_run_keep_found(run);
+}
+
+static void on_decode(struct sherd_stepper *s, struct sherd_run *run)
+{
+    int rc = hand_over_shards(run) ? 0 : decode_found(s, run);
+
     if (rc == 0)
         follow(s, run, SHERD_EVENT_DECODED, SHERD_OK);
     else if (rc == -ENOMEM)

@@ -49,6 +49,11 @@ SHERD_API bool sherd_ns_rules(struct sherd_client *c, uint32_t ns, struct sherd_
 SHERD_API int sherd_ns_find_submit(struct sherd_client *c, const char *name, uint32_t *ns,
                                    sherd_done_fn *done, void *context);
 
+/* Waits until this client knows the namespace whose number another one has found. The outcomes are
+ * those of sherd_ns_find(). */
+SHERD_API int sherd_ns_await_submit(struct sherd_client *c, uint32_t ns, sherd_done_fn *done,
+                                    void *context);
+
 /* ---- Transactions ----
  *
  * Begin one with sherd_txn_begin(), and read its keys with ordinary operations. */

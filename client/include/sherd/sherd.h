@@ -217,6 +217,7 @@ struct sherd_op {
     void (*done)(struct sherd_op *op); /* may submit again; must not close the client. What polls or
                                           waits may not be called: -EDEADLK, nothing was done */
     void *context;                     /* the caller's */
+    void *internal_shards;             /* the library's; leave it NULL */
 
     /* Results, valid in `done` and after. */
     enum sherd_outcome outcome;

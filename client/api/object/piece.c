@@ -1,0 +1,218 @@
+/* piece.c - reads a piece from slices of its data shards, or as a whole without joining them. */
+#include <errno.h>
+#include <sherd/async.h>
+#include <sherd/piece.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "client/api/client.h"
+#include "client/engine/maps.h"
+#include "client/value/pieces.h"
+
+enum {
+    SLICE_TIMEOUT_MS = 500, /* then a whole read goes round the node */
+    SPANS_MAX = SHERD_VALUE_MAX / SHERD_BLOCK_BYTES + SHERD_SLOTS_MAX,
+};
+
+struct reading {
+    struct sherd_client *client;
+    struct sherd_piece_read *read;
+    size_t stored_size;
+
+    /* The wanted blocks, as a part of the stored value. */
+    size_t from, to, shard_size;
+    uint8_t *blocks;
+    unsigned waiting;
+    bool has_failed;
+
+    struct sherd_op get;
+    struct sherd_data_shards shards;
+    struct sherd_bytes spans[SPANS_MAX];
+};
+
+static uint64_t check_of(const void *block, size_t size, uint64_t place)
+{
+    return sherd_checksum(block, size) ^ place;
+}
+
+void sherd_piece_seal_block(void *block, size_t size, uint64_t place)
+{
+    sherd_bytes_put_u64((uint8_t *)block + size, check_of(block, size, place));
+}
+
+/* The bytes that have arrived, from this offset of the stored value on. */
+static struct sherd_bytes at_hand(struct reading *r, size_t at)
+{
+    if (r->blocks) return (struct sherd_bytes){r->blocks + (at - r->from), r->to - at};
+    if (r->shards.count == 0)
+        return (struct sherd_bytes){(uint8_t *)r->get.result.data + at, r->stored_size - at};
+
+    size_t size = r->shards.shards[0].size;
+
+    return (struct sherd_bytes){(const uint8_t *)r->shards.shards[at / size].data + at % size,
+                                size - at % size};
+}
+
+static void end(struct reading *r, enum sherd_outcome outcome)
+{
+    struct sherd_piece_read *read = r->read;
+    size_t block_bytes = read->is_plain ? read->size : SHERD_BLOCK_BYTES;
+
+    for (size_t at = read->first, last = at + read->length; outcome == SHERD_OK && at < last;) {
+        struct sherd_bytes span = at_hand(r, at + at / block_bytes * SHERD_BLOCK_CHECK_BYTES);
+
+        span.size = MIN(span.size, MIN(block_bytes - at % block_bytes, last - at));
+        r->spans[read->span_count++] = span;
+        at += span.size;
+    }
+    read->spans = r->spans;
+    read->outcome = outcome;
+    read->done(read);
+}
+
+/* ---- the whole value ---- */
+
+static void on_value(struct sherd_op *op)
+{
+    struct reading *r = op->context;
+
+    end(r, op->outcome == SHERD_OK && op->size != r->stored_size ? SHERD_LOST : op->outcome);
+}
+
+static int read_whole(struct reading *r)
+{
+    free(r->blocks);
+    r->blocks = nullptr;
+    r->get = (struct sherd_op){.kind = SHERD_OP_GET,
+                               .ns = r->read->ns,
+                               .key = r->read->key,
+                               .near_use = SHERD_NEAR_BYPASS,
+                               .timeout_ms = r->read->timeout_ms,
+                               .done = on_value,
+                               .context = r,
+                               .internal_shards = &r->shards};
+    return sherd_submit(r->client, &r->get);
+}
+
+/* ---- slices ---- */
+
+static bool are_blocks_intact(const struct reading *r)
+{
+    for (size_t at = r->from; at < r->to; at += SHERD_BLOCK_STRIDE) {
+        size_t size = MIN(r->to - at, SHERD_BLOCK_STRIDE) - SHERD_BLOCK_CHECK_BYTES;
+        const uint8_t *block = r->blocks + (at - r->from);
+        struct sherd_bytes_reader check =
+            sherd_bytes_read((struct sherd_bytes){block + size, SHERD_BLOCK_CHECK_BYTES});
+
+        if (sherd_bytes_take_u64(&check) !=
+            check_of(block, size, r->read->place + at / SHERD_BLOCK_STRIDE))
+            return false;
+    }
+    return true;
+}
+
+/* The part of the wanted blocks that this slot holds, in offsets of the stored value. */
+static struct sherd_slice_range slice_of(const struct reading *r, size_t slot)
+{
+    size_t from = MAX(r->from, slot * r->shard_size), to = MIN(r->to, (slot + 1) * r->shard_size);
+
+    return (struct sherd_slice_range){(uint32_t)from, (uint32_t)(MAX(from, to) - from)};
+}
+
+/* A shard that is compressed, or has another code, gives bytes that fail the checks. */
+static void on_slice(void *context, const struct sherd_answer *a)
+{
+    struct reading *r = context;
+    bool has_bytes = a && a->kind == SHERD_STATE && a->entry_count == 1 && a->entries[0].shard.data;
+
+    if (has_bytes && a->entries[0].shard.size == slice_of(r, a->slot).size)
+        sherd_bytes_put(r->blocks + (slice_of(r, a->slot).first - r->from), a->entries[0].shard);
+    else
+        r->has_failed = true;
+    if (--r->waiting > 0) return;
+    if (!r->has_failed && are_blocks_intact(r))
+        end(r, SHERD_OK);
+    else if (read_whole(r) < 0)
+        end(r, SHERD_NO_MEMORY);
+}
+
+/* Returns false if no node was asked. */
+static bool ask_for_slices(struct reading *r)
+{
+    struct sherd_engine *e = sherd_client_engine(r->client);
+    const struct sherd_map *map = sherd_engine_map(e);
+    uint8_t key[SHERD_KEY_BYTES_MAX];
+    struct sherd_ns_rules rules;
+
+    if (!sherd_ns_rules(r->client, r->read->ns, &rules) || rules.engine != SHERD_NS_EC)
+        return false;
+
+    struct sherd_request request = {
+        .kind = SHERD_READ,
+        .flags = SHERD_WITH_SHARD | SHERD_SLICED,
+        .key = {key, sherd_key_in_space((uint16_t)(sherd_ns_number(rules.number) - 1),
+                sherd_ns_is_reserved(r->read->ns), r->read->key, key)},
+        .shard_frame = -1
+    };
+    const struct sherd_partition *p =
+        sherd_map_find(map, request.key, sherd_maps_hash_key(map, request.key));
+
+    r->blocks = p->k != 0 ? calloc(1, r->to - r->from) : nullptr;
+    if (!r->blocks) return false;
+    r->shard_size = sherd_ecc_shard_size(p->k, r->stored_size);
+    request.epoch = p->epoch;
+    for (size_t slot = r->from / r->shard_size; !r->has_failed && slot * r->shard_size < r->to;
+         slot++) {
+        struct sherd_slice_range slice = slice_of(r, slot);
+        uint16_t node = p->node[slot];
+
+        slice.first -= (uint32_t)(slot * r->shard_size);
+        request.slot = (uint8_t)slot;
+        request.since = sherd_slice_range_encode(slice);
+        r->has_failed = !sherd_slots_has(p->voters, request.slot) ||
+                        !sherd_engine_is_reachable(e, node) || sherd_engine_is_slow(e, node) ||
+                        sherd_engine_call(e, node, &request, SLICE_TIMEOUT_MS, on_slice, r) < 0;
+        r->waiting += !r->has_failed;
+    }
+    return r->waiting > 0;
+}
+
+int sherd_piece_read_submit(struct sherd_client *c, struct sherd_piece_read *read)
+{
+    if (read->size > SHERD_VALUE_MAX) return -EMSGSIZE;
+    if (read->internal || !read->done || !sherd_client_is_key_in(read->ns, read->key) ||
+        read->length == 0 || read->first > read->size || read->length > read->size - read->first)
+        return -EINVAL;
+
+    struct reading *r = read->internal = calloc(1, sizeof(*r));
+
+    if (!r) return -ENOMEM;
+    r->client = c;
+    r->read = read;
+    r->stored_size = read->is_plain ? read->size : sherd_piece_stored_size(read->size);
+    r->from = read->first / SHERD_BLOCK_BYTES * SHERD_BLOCK_STRIDE;
+    r->to = MIN(howmany(read->first + read->length, SHERD_BLOCK_BYTES) * SHERD_BLOCK_STRIDE,
+                r->stored_size);
+    read->span_count = 0;
+    if (!read->is_plain && r->to - r->from <= r->stored_size / 2 && ask_for_slices(r)) return 0;
+
+    int rc = read_whole(r);
+
+    if (rc < 0) sherd_piece_read_fini(read);
+    return rc;
+}
+
+void sherd_piece_read_fini(struct sherd_piece_read *read)
+{
+    struct reading *r = read->internal;
+
+    if (!r) return;
+    for (unsigned i = 0; i < r->shards.count; i++)
+        zmq_msg_close(&r->shards.frames[i]);
+    sherd_value_fini(&r->get.result);
+    free(r->blocks);
+    free(r);
+    read->internal = nullptr;
+    read->spans = nullptr;
+    read->span_count = 0;
+}
