@@ -17,6 +17,8 @@ struct entry {
     struct s3_bucket bucket;
     uint64_t expires_ms; /* 0: `bucket` has only its name */
     uint64_t generation; /* when its last read began */
+    uint64_t began_ms;   /* likewise */
+    uint64_t leased_ms;  /* until when */
     bool is_reading;
     struct lookups served, waiting; /* by the read that is under way, and by the next */
     struct sherd_op op;
@@ -118,6 +120,13 @@ const struct s3_bucket *s3_buckets_cached(struct s3_buckets *all, const char *na
     return e && e->generation == generation && gateway_now_ms() < e->expires_ms ? &e->bucket : NULL;
 }
 
+bool s3_buckets_has_lease(struct s3_buckets *all, const struct s3_bucket *bucket)
+{
+    const struct entry *e = find(all, bucket->name);
+
+    return e && e->bucket.id == bucket->id && gateway_now_ms() < e->leased_ms;
+}
+
 /* Reading */
 
 static int begin_read(struct entry *e);
@@ -162,6 +171,8 @@ static void on_record(struct sherd_op *op)
     uint64_t id = e->bucket.id;
 
     if (outcome == SHERD_OK && !s3_bucket_decode(value, &e->bucket)) outcome = SHERD_BAD_VALUE;
+    e->leased_ms =
+        outcome == SHERD_OK && !e->bucket.is_closing ? e->began_ms + S3_BUCKET_LEASE_MS : 0;
     sherd_value_fini(&op->result);
     op->result.version = version;
     /* A Raft namespace has no reserved key space, and so no buckets. */
@@ -196,6 +207,7 @@ static int begin_read(struct entry *e)
         return sherd_ns_find_submit(all->client, S3_BUCKETS_NAMESPACE, &e->op.ns, on_namespace, e);
     if (e->generation != generation) e->expires_ms = 0;
     e->generation = generation;
+    e->began_ms = gateway_now_ms();
     e->op = (struct sherd_op){.kind = SHERD_OP_GET,
                               .ns = s3_buckets_ns(all),
                               .key = key_of(e->bucket.name, e->key),

@@ -9,6 +9,10 @@
 
 #include "client/gateway/s3/bucket.h"
 
+/* A read that finds a bucket open is a lease: no DeleteBucket looks for its objects until so long
+ * after that read began. The deleter waits a quarter longer, for clocks that run at other rates. */
+enum { S3_BUCKET_LEASE_MS = 200, S3_BUCKET_CLOSING_MS = S3_BUCKET_LEASE_MS * 5 / 4 };
+
 struct s3_buckets;
 
 /* The caller owns it until `done`. */
@@ -28,6 +32,8 @@ void s3_buckets_free(struct s3_buckets *all);
 
 /* Returns the bucket if it was read within the last second. It is valid until the next call. */
 const struct s3_bucket *s3_buckets_cached(struct s3_buckets *all, const char *name);
+
+bool s3_buckets_has_lease(struct s3_buckets *all, const struct s3_bucket *bucket);
 
 /* Empties the caches of all threads of the process. */
 void s3_buckets_invalidate(void);

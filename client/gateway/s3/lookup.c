@@ -1,8 +1,9 @@
 /* Finds a request's buckets, and confirms that a cached one still exists.
  *
- * DeleteBucket marks the record, finds the bucket empty, and removes the record if it is unchanged.
- * A writer stores first and reads the record afterwards. If that has no mark, a later check will
- * see the object. If it has one, the writer clears it, which makes the removal fail. */
+ * DeleteBucket marks the record, waits for all leases to end, finds the bucket empty, and removes
+ * the record if it is unchanged. A writer stores first. If it then has a lease, or reads the record
+ * and finds no mark, a later check will see the object. If there is one, the writer clears it,
+ * which makes the removal fail. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -119,7 +120,8 @@ static void remove_orphan(struct s3_request *r)
     struct s3_commit *commit = calloc(1, sizeof(*commit));
 
     if (commit) {
-        commit->place = (struct s3_place){r->client, r->bucket.ns, r->bucket.id, r->key};
+        commit->place = (struct s3_place){
+            .client = r->client, .ns = r->bucket.ns, .bucket = r->bucket.id, .key = r->key};
         commit->done = on_removed;
         commit->context = r;
         if (s3_commit_submit(commit) == 0) return;
@@ -146,6 +148,11 @@ static void on_confirmed(struct s3_lookup *lookup, enum sherd_outcome outcome)
 
 void s3_request_confirm_bucket(struct s3_request *r, s3_step_fn *next)
 {
-    s3_exchange_of(r)->next = next;
-    read_bucket(r, r->bucket.name, on_confirmed);
+    struct s3_exchange *e = s3_exchange_of(r);
+
+    e->next = next;
+    if ((e->route->flags & S3_ROUTE_STORES) && s3_buckets_has_lease(r->server->buckets, &r->bucket))
+        go_on(r);
+    else
+        read_bucket(r, r->bucket.name, on_confirmed);
 }

@@ -15,6 +15,7 @@ struct deletion {
     struct s3_bucket_write write;
     struct sherd_lister *lister;
     struct sherd_list_page page;
+    uint64_t closed_ms; /* when all leases have ended */
     unsigned attempts;
 };
 
@@ -60,8 +61,16 @@ static void on_page(void *context, enum sherd_outcome outcome)
         write_record(r, SHERD_OP_REMOVE, on_removed);
 }
 
-static void check_emptiness(struct s3_request *r)
+static bool is_closed(struct web_request *web)
 {
+    const struct deletion *d = ((struct s3_request *)web)->state;
+
+    return gateway_now_ms() >= d->closed_ms;
+}
+
+static void check_emptiness(struct web_request *web)
+{
+    struct s3_request *r = (struct s3_request *)web;
     struct deletion *d = r->state;
     struct s3_key key;
     struct sherd_list_options options = {.ns = r->bucket.ns,
@@ -74,6 +83,14 @@ static void check_emptiness(struct s3_request *r)
     s3_request_await(r, rc < 0 ? rc : sherd_list_submit(d->lister, 1, &d->page, on_page, r));
 }
 
+static void await_leases(struct s3_request *r)
+{
+    struct deletion *d = r->state;
+
+    d->closed_ms = gateway_now_ms() + S3_BUCKET_CLOSING_MS;
+    web_request_poll(&r->web, is_closed, check_emptiness);
+}
+
 static void on_marked(struct sherd_op *op)
 {
     struct s3_request *r = op->context;
@@ -81,7 +98,7 @@ static void on_marked(struct sherd_op *op)
 
     if (!check_write(op)) return;
     d->lookup.version = op->result.version;
-    check_emptiness(r);
+    await_leases(r);
 }
 
 static void on_record(struct s3_lookup *lookup, enum sherd_outcome outcome)
@@ -97,7 +114,7 @@ static void on_record(struct s3_lookup *lookup, enum sherd_outcome outcome)
     if (!s3_request_may(r, &r->bucket, SHERD_ROLE_WRITER, http_text("")))
         s3_fail(r, S3_ACCESS_DENIED);
     else if (r->bucket.is_closing)
-        check_emptiness(r);
+        await_leases(r);
     else
         write_record(r, SHERD_OP_CAS, on_marked);
 }

@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import subprocess
+import time
 import unittest
 import urllib.request
 import uuid
@@ -117,16 +118,22 @@ class Buckets(Test):
 
     def test_a_write_and_a_deletion_never_both_succeed(self):
         other = new_client(os.environ["OTHER_ENDPOINT"])
-        with concurrent.futures.ThreadPoolExecutor(2) as pool:
-            for _ in range(60):
-                bucket = self.new_bucket()
-                self.s3.head_bucket(Bucket=bucket)
+
+        def race(delay_ms):
+            bucket = self.new_bucket()
+            self.s3.head_bucket(Bucket=bucket)
+            with concurrent.futures.ThreadPoolExecutor(1) as pool:
                 delete = pool.submit(code_of, other.delete_bucket, Bucket=bucket)
-                put = pool.submit(code_of, self.s3.put_object, Bucket=bucket, Key="k")
-                self.assertIn(
-                    (put.result(), delete.result()),
-                    [("OK", "BucketNotEmpty"), ("NoSuchBucket", "OK"), ("NoSuchBucket", "BucketNotEmpty")],
-                )
+                time.sleep(delay_ms / 1000)
+                put = code_of(self.s3.put_object, Bucket=bucket, Key="k")
+            self.assertIn(
+                (put, delete.result()),
+                [("OK", "BucketNotEmpty"), ("NoSuchBucket", "OK"), ("NoSuchBucket", "BucketNotEmpty")],
+            )
+
+        # The writes fall before, within and behind the deleter's wait for leases.
+        with concurrent.futures.ThreadPoolExecutor(6) as races:
+            list(races.map(race, range(0, 360, 6)))
 
 
 class Namespaces(Test):
