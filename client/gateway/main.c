@@ -9,10 +9,12 @@
 #include "client/base/heap.h"
 #include "client/base/log.h"
 #include "client/daemon/notify.h"
+#include "client/gateway/core/bulk.h"
 #include "client/gateway/monitor.h"
 #include "client/gateway/options.h"
 #include "client/gateway/s3/collector.h"
 #include "client/gateway/s3/s3.h"
+#include "client/gateway/s3/store/hashers.h"
 #include "client/gateway/search/search.h"
 #include "client/gateway/security.h"
 #include "client/gateway/worker.h"
@@ -25,7 +27,8 @@ enum {
 /* Clients must not be able to take the descriptors that the gateway needs to reach the cluster. */
 static void fit_descriptors(struct gateway *gateway)
 {
-    rlim_t own = DESCRIPTORS_SPARE + (rlim_t)DESCRIPTORS_A_THREAD * gateway->threads;
+    rlim_t own =
+        DESCRIPTORS_SPARE + (rlim_t)DESCRIPTORS_A_THREAD * (gateway->threads + gateway->helpers);
     struct rlimit limit;
 
     if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return;
@@ -89,6 +92,14 @@ static bool start_search(struct gateway *gateway)
     return gateway->search != NULL;
 }
 
+/* Returns the collector, or NULL. */
+static struct s3_collector *start_s3(struct gateway *gateway)
+{
+    gateway->bulk = gateway_bulk_start(gateway, gateway->helpers);
+    gateway->hashers = gateway->bulk ? s3_hashers_start(gateway->helpers) : NULL;
+    return gateway->hashers ? s3_collector_start(gateway) : NULL;
+}
+
 int main(int argc, char **argv)
 {
     static struct gateway_options options;
@@ -113,7 +124,7 @@ int main(int argc, char **argv)
         (options.needs_search && !start_search(&options.gateway)) ||
         gateway_monitor_open(&options.gateway, &options.metrics, &monitor) < 0)
         _exit(SHERD_EXIT_ENVIRONMENT);
-    if (options.needs_access_keys && (collector = s3_collector_start(&options.gateway)) == NULL)
+    if (options.needs_access_keys && (collector = start_s3(&options.gateway)) == NULL)
         _exit(SHERD_EXIT_ENVIRONMENT);
     if (options.needs_mqtt && (mqtt = gateway_mqtt_start(&options.gateway, &options.mqtt)) == NULL)
         _exit(SHERD_EXIT_ENVIRONMENT);
@@ -132,6 +143,8 @@ int main(int argc, char **argv)
 
     bool has_mqtt_stopped = gateway_mqtt_stop(mqtt);
     s3_collector_stop(collector);
+    s3_hashers_stop(options.gateway.hashers);
+    gateway_bulk_stop(options.gateway.bulk);
     gateway_monitor_close(monitor);
     search_stop(options.gateway.search);
     gateway_security_stop(&options.gateway);

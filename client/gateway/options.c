@@ -3,9 +3,12 @@
 #include <bsd/stdlib.h>
 #include <bsd/string.h>
 #include <errno.h>
+#include <sched.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "client/base/log.h"
+#include "client/daemon/cgroup.h"
 #include "client/daemon/environment.h"
 #include "client/gateway/http/http.h"
 #include "client/gateway/http/search/share.h"
@@ -14,6 +17,7 @@
 #include "client/gateway/s3/s3.h"
 #include "client/gateway/search/search.h"
 
+enum { DEFAULT_THREADS_MAX = 8 };
 enum { CONNECTIONS_MAX = 1 << 20, ERROR_SIZE = 512, UPLOAD_IDLE_MS = 7 * 24 * 3600 * 1000 };
 
 /* clang-format off */
@@ -44,7 +48,7 @@ static const struct sherd_option table[] = {
     {"search-share", "I/N", .help = "index only share I of N of the partitions (default: 1/1)"},
     {"search-peers", "LIST", .help = "the gateways of all shares, in their order: URL,URL,..."},
     {"search-ca", "FILE", .help = "the authority of their certificates (default: the system's)"},
-    {"threads", "N", .help = "threads that serve clients (default: 1)"},
+    {"threads", "N", .help = "threads that serve clients (default: one for every two cores)"},
     {"max-connections", "N", .help = "connections of all protocols together (default: 16384)"},
     {"near-cache", "SIZE", .help = "answer reads from so much memory of the gateway (default: 0)"},
     {"near-staleness", "TIME", .help = "how old such an answer may be (default: 250ms)"},
@@ -82,6 +86,28 @@ static unsigned number_of(const struct gateway_options *o, const char *name, uns
         sherd_daemon_fail(SHERD_EXIT_USAGE, "%s must be from 1 to %u, not '%s'", given->origin, max,
                           given->value);
     return (unsigned)number;
+}
+
+/* Each thread has one of ZeroMQ's beside it, so it can use two cores. */
+static unsigned threads_for_cores(void)
+{
+    uint64_t millicores = sherd_cgroup_cpu("").limit;
+    cpu_set_t allowed;
+
+    if (sched_getaffinity(0, sizeof(allowed), &allowed) == 0)
+        millicores = MIN(millicores, (uint64_t)CPU_COUNT(&allowed) * 1000);
+    return (unsigned)MIN(MAX(millicores / 2000, 1), DEFAULT_THREADS_MAX);
+}
+
+/* Threads do not share a near cache, so a client would not see its own writes in the others'. */
+static void set_threads(struct gateway_options *o)
+{
+    unsigned fitting = threads_for_cores();
+    bool has_near_cache = sherd_arguments_find(&o->arguments, "near-cache") != NULL;
+
+    o->gateway.threads = number_of(o, "threads", has_near_cache ? 1 : fitting, GATEWAY_THREADS_MAX);
+    if (o->needs_access_keys)
+        o->gateway.helpers = number_of(o, "threads", fitting, GATEWAY_THREADS_MAX);
 }
 
 static void add_addresses(struct gateway_options *o)
@@ -311,7 +337,7 @@ void gateway_options_parse(struct gateway_options *o, int argc, char **argv)
     set_search(o);
     cluster->ns = sherd_arguments_value(given, "ns");
     o->gateway.ns = cluster->ns ? cluster->ns : "default";
-    o->gateway.threads = number_of(o, "threads", 1, GATEWAY_THREADS_MAX);
+    set_threads(o);
     o->gateway.connections_max =
         number_of(o, "max-connections", GATEWAY_CONNECTIONS_DEFAULT, CONNECTIONS_MAX);
     set_near_cache(o);

@@ -80,8 +80,10 @@ static void on_connection(struct gateway_watcher *w, uint32_t events)
             listen_all(a->worker, false); /* the listener would stay readable */
             a->worker->paused_until_ms = gateway_now_ms() + PAUSE_MS;
         }
-        return;
+        break;
     }
+    /* The kernel wakes the thread that has listened for longest. The next turn listens anew. */
+    if (gateway_loop_gateway(a->worker->thread.loop)->threads > 1) listen_all(a->worker, false);
 }
 
 static int turn(struct gateway_task *task)

@@ -10,7 +10,7 @@
 #include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 
-#include "server/context/kernel_file.h"
+#include "client/daemon/kernel_file.h"
 
 /* Columns, by proc(5) and the kernel's Documentation/block/stat.rst. */
 enum { CPU_IDLE = 4, CPU_IOWAIT = 5, CPU_STEAL = 8 }; /* column 0 is the processor's number */

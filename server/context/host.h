@@ -2,7 +2,7 @@
 #ifndef SHERD_SERVER_CONTEXT_HOST_H
 #define SHERD_SERVER_CONTEXT_HOST_H
 
-#include "server/context/cgroup.h"
+#include "client/daemon/cgroup.h"
 
 /* What cannot be read is 0. */
 struct sherd_host_reading {

@@ -11,7 +11,7 @@
 
 #include "client/base/clock.h"
 #include "server/common/guest.h"
-#include "server/context/cgroup.h"
+#include "client/daemon/cgroup.h"
 #include "server/upkeep/code_pages.h"
 
 enum {

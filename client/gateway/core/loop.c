@@ -1,6 +1,7 @@
 #include "client/gateway/core/loop.h"
 
 #include <errno.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +21,9 @@ struct gateway_loop {
     struct gateway_watcher cluster, wake;
     _Atomic bool must_stop;
     TAILQ_HEAD(, gateway_task) tasks;
+    pthread_mutex_t lock; /* over the inbox */
+    STAILQ_HEAD(, gateway_errand) inbox;
+    size_t errands_out;
     int event_count;
     struct epoll_event events[EVENTS_MAX];
 };
@@ -76,6 +80,45 @@ void gateway_loop_stop(struct gateway_loop *loop)
     gateway_loop_wake(loop);
 }
 
+void gateway_errand_leave(struct gateway_errand *errand, struct gateway_loop *home)
+{
+    errand->home = home;
+    home->errands_out++;
+}
+
+/* It wakes under the lock, since a loop that has got its last errand back may be freed. */
+void gateway_loop_post(struct gateway_loop *loop, struct gateway_errand *errand)
+{
+    pthread_mutex_lock(&loop->lock);
+    if (STAILQ_EMPTY(&loop->inbox)) gateway_loop_wake(loop);
+    STAILQ_INSERT_TAIL(&loop->inbox, errand, link);
+    pthread_mutex_unlock(&loop->lock);
+}
+
+void gateway_errand_return(struct gateway_errand *errand)
+{
+    gateway_loop_post(errand->home, errand);
+}
+
+static void take_errands(struct gateway_loop *loop)
+{
+    pthread_mutex_lock(&loop->lock);
+
+    struct gateway_errand *errand = STAILQ_FIRST(&loop->inbox), *next;
+
+    STAILQ_INIT(&loop->inbox);
+    pthread_mutex_unlock(&loop->lock);
+    for (; errand; errand = next) {
+        next = STAILQ_NEXT(errand, link);
+        if (errand->home != loop) {
+            errand->run(errand, loop->client);
+            continue;
+        }
+        loop->errands_out--;
+        errand->done(errand);
+    }
+}
+
 static void on_wake(struct gateway_watcher *w, uint32_t events)
 {
     eventfd_t count;
@@ -96,8 +139,8 @@ static int open_descriptors(struct gateway_loop *loop)
     return rc < 0 ? rc : gateway_loop_watch(loop, &loop->cluster, EPOLLIN);
 }
 
-int gateway_loop_new(struct gateway *gateway, struct gateway_loop **out, char *error,
-                     size_t error_size)
+static int new_loop(struct gateway *gateway, bool serves, struct gateway_loop **out, char *error,
+                    size_t error_size)
 {
     struct gateway_loop *loop = calloc(1, sizeof(*loop));
     int rc = -ENOMEM;
@@ -106,12 +149,15 @@ int gateway_loop_new(struct gateway *gateway, struct gateway_loop **out, char *e
     snprintf(error, error_size, "%s", strerror(ENOMEM));
     if (!loop) return rc;
     loop->gateway = gateway;
-    loop->meter = gateway->meters ? gateway_meters_take(gateway->meters) : NULL;
+    loop->meter = serves && gateway->meters ? gateway_meters_take(gateway->meters) : NULL;
     loop->epoll = loop->wake.fd = -1;
     TAILQ_INIT(&loop->tasks);
+    STAILQ_INIT(&loop->inbox);
+    pthread_mutex_init(&loop->lock, NULL);
     rc = sherd_open(&gateway->cluster, &loop->client, error, error_size);
     if (rc == 0) {
-        if (gateway->near.bytes != 0) rc = sherd_near_enable(loop->client, &gateway->near);
+        if (serves && gateway->near.bytes != 0)
+            rc = sherd_near_enable(loop->client, &gateway->near);
         if (rc == 0) rc = open_descriptors(loop);
         snprintf(error, error_size, "cannot make an event loop: %s", strerror(-rc));
     }
@@ -122,12 +168,25 @@ int gateway_loop_new(struct gateway *gateway, struct gateway_loop **out, char *e
     return rc;
 }
 
+int gateway_loop_new(struct gateway *gateway, struct gateway_loop **out, char *error,
+                     size_t error_size)
+{
+    return new_loop(gateway, true, out, error, error_size);
+}
+
+int gateway_loop_new_helper(struct gateway *gateway, struct gateway_loop **out, char *error,
+                            size_t error_size)
+{
+    return new_loop(gateway, false, out, error, error_size);
+}
+
 void gateway_loop_free(struct gateway_loop *loop)
 {
     if (!loop) return;
     sherd_close(loop->client);
     if (loop->epoll >= 0) close(loop->epoll);
     if (loop->wake.fd >= 0) close(loop->wake.fd);
+    pthread_mutex_destroy(&loop->lock);
     free(loop);
 }
 
@@ -155,6 +214,7 @@ static void turn(struct gateway_loop *loop, int timeout_ms)
 {
     struct gateway_task *task;
 
+    take_errands(loop);
     sherd_poll(loop->client, 0);
     TAILQ_FOREACH(task, &loop->tasks, link)
     timeout_ms = sooner(timeout_ms, task->turn(task));
@@ -171,7 +231,7 @@ static bool is_drained(struct gateway_loop *loop)
 
     TAILQ_FOREACH(task, &loop->tasks, link)
     if (task->drain && !task->drain(task)) drained = false;
-    return drained;
+    return drained && loop->errands_out == 0;
 }
 
 bool gateway_loop_run(struct gateway_loop *loop)

@@ -19,6 +19,7 @@ struct gateway {
     struct sherd_near_options near; /* of each thread; without `bytes` there is no near cache */
     const char *ns;                 /* the namespace of Redis, memcached and /cache */
     unsigned threads, connections_max;
+    unsigned helpers;    /* threads that move large objects, and as many that hash them */
     uint64_t started_ms; /* by gateway_now_ms() */
     struct sherd_conf_gateway settings;
     struct gateway_users *users;   /* NULL: clients need not sign in */
@@ -29,6 +30,8 @@ struct gateway {
     struct gateway_tokens *tokens; /* NULL: no token is accepted */
     struct gateway_meters *meters; /* NULL: no metrics are served */
     struct search *search;         /* NULL: it serves no HTTP */
+    struct gateway_bulk *bulk;     /* NULL: it serves no S3 */
+    struct s3_hashers *hashers;    /* likewise */
     struct search_settings search_settings;
     bool is_exposed;               /* it may listen beyond loopback */
     const char *admin_credential;  /* for an administrator's changes; it may be NULL */
@@ -57,9 +60,28 @@ struct gateway_task {
     TAILQ_ENTRY(gateway_task) link;
 };
 
+/* Work that another thread does for a loop. That loop is not drained while it is out. */
+struct gateway_errand {
+    /* In the thread of another loop, if it is posted there. It leads to gateway_errand_return(). */
+    void (*run)(struct gateway_errand *errand, struct sherd_client *client);
+    void (*done)(struct gateway_errand *errand); /* in the thread of `home` */
+    void *context;
+
+    struct gateway_loop *home;
+    STAILQ_ENTRY(gateway_errand) link;
+};
+
+/* The first is called in the thread of `home`, and the other two in any. */
+void gateway_errand_leave(struct gateway_errand *errand, struct gateway_loop *home);
+void gateway_loop_post(struct gateway_loop *loop, struct gateway_errand *errand);
+void gateway_errand_return(struct gateway_errand *errand);
+
 /* Opens the client too. Returns 0, or a negative errno with a line in `error`. */
 int gateway_loop_new(struct gateway *gateway, struct gateway_loop **out, char *error,
                      size_t error_size);
+/* The same for a loop that serves no client, and so has neither metrics nor a near cache. */
+int gateway_loop_new_helper(struct gateway *gateway, struct gateway_loop **out, char *error,
+                            size_t error_size);
 void gateway_loop_free(struct gateway_loop *loop);
 
 /* Runs until gateway_loop_stop() was called, and then until all tasks are drained or

@@ -3,10 +3,12 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "client/gateway/s3/server.h"
+#include "client/gateway/s3/store/writer.h"
 
 #define ID_FORMAT "%016" PRIX64
 
@@ -47,6 +49,20 @@ bool s3_request_await(struct s3_request *r, int rc)
     if (rc < 0) return s3_fail_outcome(r, rc == -EMSGSIZE ? SHERD_TOO_BIG : SHERD_BAD_ARGUMENT);
     s3_request_wait(r);
     return true;
+}
+
+void s3_request_stream(struct s3_request *r, struct s3_writer *writer)
+{
+    r->sink = writer;
+    s3_body_lend_hashes(r->body, s3_writer_hashes(writer));
+}
+
+void s3_fail_writer(struct s3_request *r, enum sherd_outcome outcome)
+{
+    if (outcome == SHERD_CONFLICT)
+        s3_fail(r, S3_REQUEST_TIMEOUT);
+    else
+        s3_fail_outcome(r, outcome);
 }
 
 bool s3_request_hold(struct s3_request *r, size_t bytes)
@@ -104,6 +120,18 @@ void s3_reply_bytes(struct s3_request *r, unsigned status, struct sherd_bytes bo
     void *data = (void *)(uintptr_t)body.data; /* NOLINT: libmicrohttpd only reads it */
 
     s3_reply(r, status, MHD_create_response_from_buffer(body.size, data, MHD_RESPMEM_PERSISTENT));
+}
+
+void s3_reply_spans(struct s3_request *r, unsigned status, const struct sherd_bytes *spans,
+                    size_t count)
+{
+    struct MHD_IoVec *parts = calloc(count, sizeof(*parts));
+
+    for (size_t i = 0; parts && i < count; i++)
+        parts[i] = (struct MHD_IoVec){spans[i].data, spans[i].size};
+    s3_reply(r, status,
+             parts ? MHD_create_response_from_iovec(parts, (unsigned)count, NULL, NULL) : NULL);
+    free(parts);
 }
 
 /* The declaration has been sent, because nothing may come before it. */

@@ -27,6 +27,7 @@ typedef void s3_step_fn(struct s3_request *r);
 struct s3_handler {
     size_t state_size;
     const char *xml_root; /* the body is XML with this root, or empty; see `xml` */
+    bool takes_object;    /* the body goes to `receive` or to a writer, and has no limit */
     s3_step_fn *begin;    /* before the body is read, and before 100 Continue */
     /* Takes all of a decoded part of the body, which is valid only during the call and is not yet
      * verified. It is not called while the request waits. */
@@ -54,6 +55,7 @@ struct s3_request {
     struct sherd_bytes key; /* decoded and valid UTF-8; empty in a request for a bucket */
     uint64_t length;        /* of the decoded body, or WEB_LENGTH_UNKNOWN */
     struct s3_body *body;   /* in `run`, it has the body's digests */
+    struct s3_writer *sink; /* set by s3_request_stream(); the handler owns it */
     struct s3_xml *xml;     /* from `run` on; NULL if the body was empty */
 
     /* For the metrics. */
@@ -110,6 +112,12 @@ bool s3_request_check_client(struct s3_request *r);
 /* Waits, if the call that returned `rc` has begun its work, and otherwise replies with an error. */
 bool s3_request_await(struct s3_request *r, int rc);
 
+/* Before the body: has this writer take and hash it, in place of `receive`. */
+void s3_request_stream(struct s3_request *r, struct s3_writer *writer);
+
+/* Replies to a failure of a writer. */
+void s3_fail_writer(struct s3_request *r, enum sherd_outcome outcome);
+
 /* Counts memory against the limit of the process, until the request ends. */
 bool s3_request_hold(struct s3_request *r, size_t bytes);
 
@@ -125,6 +133,10 @@ void s3_reply_xml(struct s3_request *r, struct gateway_buffer *xml);
 
 /* The bytes are borrowed until `fini`. */
 void s3_reply_bytes(struct s3_request *r, unsigned status, struct sherd_bytes body);
+
+/* The same for a body that lies in several places. */
+void s3_reply_spans(struct s3_request *r, unsigned status, const struct sherd_bytes *spans,
+                    size_t count);
 
 /* Copies up to `max` bytes of the body from `offset` on, and returns their count. It returns 0
  * after s3_request_wait(), or -1 to close the connection. */

@@ -5,7 +5,7 @@
 
 #include "client/base/log.h"
 #include "client/gateway/s3/s3.h"
-#include "client/gateway/s3/store/head.h"
+#include "client/gateway/s3/store/writer.h"
 
 /* Parsed XML takes more memory than its text. */
 enum { XML_BYTES_FACTOR = 3 };
@@ -39,7 +39,7 @@ static const struct gateway_login *login_of(const struct web_request *web)
 /* A body that no handler streams has the limit of XML. */
 static bool check_size(struct s3_request *r, uint64_t size)
 {
-    return r->handler->receive || size <= S3_XML_BYTES_MAX ||
+    return r->handler->takes_object || size <= S3_XML_BYTES_MAX ||
            s3_fail_with(r, S3_MAX_MESSAGE_LENGTH_EXCEEDED, "The limit for this body is %d MiB.",
                         S3_XML_BYTES_MAX >> 20);
 }
@@ -52,11 +52,31 @@ static void begin(struct web_request *web)
     if (r->handler->begin) r->handler->begin(r);
 }
 
+static void on_space(void *context, enum sherd_outcome outcome)
+{
+    if (outcome == SHERD_OK)
+        s3_request_resume(context);
+    else
+        s3_fail_writer(context, outcome);
+}
+
+static void stream(struct s3_request *r, struct sherd_bytes data)
+{
+    enum sherd_outcome outcome = s3_writer_add(r->sink, data);
+
+    if (outcome != SHERD_OK)
+        s3_fail_writer(r, outcome);
+    else if (s3_writer_must_wait(r->sink, S3_WRITER_SPACE, on_space, r))
+        s3_request_wait(r);
+}
+
 static void take(struct s3_request *r, struct sherd_bytes data)
 {
     struct gateway_buffer *text = &s3_exchange_of(r)->xml_text;
 
-    if (r->handler->receive) {
+    if (r->sink) {
+        stream(r, data);
+    } else if (r->handler->receive) {
         r->handler->receive(r, data);
     } else if (check_size(r, text->size + data.size) &&
                s3_request_hold(r, XML_BYTES_FACTOR * data.size)) {
@@ -83,9 +103,8 @@ static size_t receive(struct web_request *web, struct sherd_bytes part)
     return part.size - rest.size;
 }
 
-static void run(struct web_request *web)
+static void verify_and_run(struct s3_request *r)
 {
-    struct s3_request *r = (struct s3_request *)web;
     struct gateway_buffer *text = &s3_exchange_of(r)->xml_text;
     const struct s3_refusal *refusal = s3_body_end(r->body);
     enum s3_error error = S3_OK;
@@ -93,13 +112,37 @@ static void run(struct web_request *web)
     if (!refusal && r->handler->xml_root && text->size != 0)
         error = s3_xml_parse(http_view(text), r->handler->xml_root, &r->xml);
     gateway_buffer_fini(text);
-    if (web->received != 0 && !s3_is_still_admitted(r)) error = S3_ACCESS_DENIED;
+    if (r->web.received != 0 && !s3_is_still_admitted(r)) error = S3_ACCESS_DENIED;
     if (refusal)
         s3_fail_refusal(r, refusal);
     else if (error != S3_OK)
         s3_fail(r, error);
     else if (s3_exchange_of(r)->route->role == SHERD_ROLE_READER || s3_request_check_client(r))
         r->handler->run(r);
+}
+
+static void on_hashed(void *context, enum sherd_outcome outcome)
+{
+    struct s3_request *r = context;
+
+    if (outcome != SHERD_OK) {
+        s3_fail_writer(r, outcome);
+        return;
+    }
+    s3_body_return_hashes(r->body, s3_writer_hashes(r->sink));
+    verify_and_run(r);
+}
+
+static void run(struct web_request *web)
+{
+    struct s3_request *r = (struct s3_request *)web;
+
+    if (!r->sink)
+        verify_and_run(r);
+    else if (s3_writer_must_wait(r->sink, S3_WRITER_HASHED, on_hashed, r))
+        s3_request_wait(r);
+    else
+        on_hashed(r, s3_writer_outcome(r->sink));
 }
 
 static void tick(struct web_request *web, bool is_taking_reply)

@@ -14,7 +14,7 @@ from s3test import KIB, MIB, S3Test, wait_until
 WORK = pathlib.Path(os.environ["WORK"])
 BUILD = pathlib.Path(os.environ["SHERD_BUILD"])
 OBJECTS = {"small": b"paid", "a/ü": b"", "piece": os.urandom(100 * KIB),
-           "pieces": os.urandom(2 * MIB + 1)}
+           "pieces": os.urandom(4 * MIB + 1)}
 HEAD = struct.Struct("<BHIQHHI")  # of a record; docs/formats.md
 NAMESPACE, LAST_OF_FORMAT_1 = 1, 9
 

@@ -30,9 +30,7 @@ static void on_bucket(struct s3_request *r)
         s3_fail(r, S3_ACCESS_DENIED);
         return;
     }
-    s->object.place.client = r->client;
-    s->object.place.ns = s->bucket.ns;
-    s->object.place.bucket = s->bucket.id;
+    s->object.place = s3_object_place_in(r, &s->bucket, s->object.place.key);
     s3_object_read(r, &s->object, on_found, s3_object_fail_missing);
 }
 
@@ -76,7 +74,7 @@ static void on_capacity(void *context, enum sherd_outcome outcome)
     if (outcome == SHERD_OK)
         pump(context);
     else
-        s3_object_fail_writer(context, outcome);
+        s3_fail_writer(context, outcome);
 }
 
 static enum sherd_outcome add(struct s3_source *s, struct sherd_bytes bytes)
@@ -86,34 +84,52 @@ static enum sherd_outcome add(struct s3_source *s, struct sherd_bytes bytes)
     return s->bytes.has_failed ? SHERD_NO_MEMORY : SHERD_OK;
 }
 
+static void on_hashed(void *context, enum sherd_outcome outcome)
+{
+    struct s3_request *r = context;
+    struct s3_source *s = r->state;
+
+    if (outcome != SHERD_OK) {
+        s3_fail_writer(r, outcome);
+        return;
+    }
+    if (s->writer) {
+        s->md5 = s3_hash_end(&s3_writer_hashes(s->writer)->of[S3_HASH_ETAG]);
+        s->checksum = s3_hash_end(&s3_writer_hashes(s->writer)->of[S3_HASH_CHECKSUM]);
+    } else {
+        s->md5 = s3_checksum_of(S3_MD5, s->bytes.data, s->bytes.size);
+        s->checksum = s3_checksum_of(s->algorithm, s->bytes.data, s->bytes.size);
+    }
+    s3_request_keep_alive(r, false);
+    s->next(r);
+}
+
 /* It waits for the reader or for the writer, never for both. */
 static void pump(void *context)
 {
     struct s3_request *r = context;
     struct s3_source *s = r->state;
 
+    if (!s3_request_check_client(r)) return;
     while (s->copied < s->length) {
         struct sherd_bytes next;
 
-        if (!s3_request_check_client(r)) return;
-        if (s->writer && s3_writer_must_wait(s->writer, on_capacity, r)) return;
+        if (s->writer && s3_writer_must_wait(s->writer, S3_WRITER_SPACE, on_capacity, r)) return;
 
         enum sherd_outcome outcome = s3_reader_peek(s->reader, &next);
         if (outcome == SHERD_OK && next.size == 0) return;
         if (outcome == SHERD_OK) outcome = add(s, next);
         if (outcome != SHERD_OK) {
-            s3_object_fail_writer(r, outcome);
+            s3_fail_writer(r, outcome);
             return;
         }
-        s3_hash_add(&s->md5_hash, next.data, next.size);
-        s3_hash_add(&s->checksum_hash, next.data, next.size);
         s3_reader_skip(s->reader, next.size);
         s->copied += next.size;
     }
-    s->md5 = s3_hash_end(&s->md5_hash);
-    s->checksum = s3_hash_end(&s->checksum_hash);
-    s3_request_keep_alive(r, false);
-    s->next(r);
+    if (!s->writer)
+        on_hashed(r, SHERD_OK);
+    else if (!s3_writer_must_wait(s->writer, S3_WRITER_HASHED, on_hashed, r))
+        on_hashed(r, s3_writer_outcome(s->writer));
 }
 
 void s3_source_copy(struct s3_request *r, struct s3_writer *writer, s3_step_fn *next)
@@ -128,8 +144,10 @@ void s3_source_copy(struct s3_request *r, struct s3_writer *writer, s3_step_fn *
     }
     s->writer = writer;
     s->next = next;
-    s3_hash_init(&s->md5_hash, S3_MD5);
-    s3_hash_init(&s->checksum_hash, s->algorithm);
+    if (writer) {
+        s3_hash_init(&s3_writer_hashes(writer)->of[S3_HASH_ETAG], S3_MD5);
+        s3_hash_init(&s3_writer_hashes(writer)->of[S3_HASH_CHECKSUM], s->algorithm);
+    }
     s3_request_keep_alive(r, true);
     pump(r);
 }

@@ -27,7 +27,6 @@ struct s3_source {
     struct s3_reader *reader;
     struct s3_writer *writer;
     uint64_t copied;
-    struct s3_hash md5_hash, checksum_hash;
 };
 
 /* Finds the source, and checks the user's right to read it and the x-amz-copy-source-if-* headers.

@@ -3,8 +3,8 @@
 
 #include "client/gateway/s3/api/delete_list.h"
 #include "client/gateway/s3/api/handlers.h"
+#include "client/gateway/s3/api/object.h"
 #include "client/gateway/s3/auth/body.h"
-#include "client/gateway/s3/store/commit.h"
 
 enum { LANES = 32 }; /* deletes that one request has in flight */
 
@@ -20,11 +20,6 @@ struct batch {
     enum s3_error outage; /* the rest is not tried, because each try would take a whole timeout */
     struct lane lanes[LANES];
 };
-
-static struct s3_place place_of(const struct s3_request *r, struct sherd_bytes key)
-{
-    return (struct s3_place){r->client, r->bucket.ns, r->bucket.id, key};
-}
 
 static enum s3_error error_of(const struct s3_commit *commit, enum sherd_outcome outcome)
 {
@@ -52,7 +47,7 @@ static void delete_one(struct s3_request *r)
 {
     struct s3_commit *commit = r->state;
 
-    commit->place = place_of(r, r->key);
+    commit->place = s3_object_place_in(r, &r->bucket, r->key);
     commit->if_match = s3_request_header(r, "If-Match");
     commit->sender = &r->web.sender;
     commit->done = on_one_deleted;
@@ -102,7 +97,7 @@ static void feed(struct s3_request *r, struct lane *lane)
         if (item->error != S3_OK) continue;
 
         *lane = (struct lane){.request = r, .item = item};
-        lane->commit.place = place_of(r, item->key);
+        lane->commit.place = s3_object_place_in(r, &r->bucket, item->key);
         lane->commit.if_match = item->etag;
         lane->commit.sender = &r->web.sender;
         lane->commit.done = on_lane_done;

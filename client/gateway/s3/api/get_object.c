@@ -8,6 +8,7 @@
 #include "client/gateway/s3/api/object.h"
 #include "client/gateway/s3/store/conditions.h"
 #include "client/gateway/s3/store/reader.h"
+#include "coord/base/prefetch.h"
 
 struct download {
     struct s3_object object;
@@ -22,19 +23,23 @@ struct download {
 static ssize_t read_body(struct s3_request *r, uint64_t offset, char *out, size_t max)
 {
     struct download *d = r->state;
-    struct sherd_bytes next;
+    size_t filled = 0;
 
-    if (offset >= d->length || s3_reader_peek(d->reader, &next) != SHERD_OK) return -1;
-    if (next.size == 0) {
-        s3_request_wait(r);
-        return 0;
+    if (offset >= d->length) return -1;
+    while (filled < max && d->sent < d->length) {
+        struct sherd_bytes next;
+
+        if (s3_reader_peek(d->reader, &next) != SHERD_OK) return filled > 0 ? (ssize_t)filled : -1;
+        if (next.size == 0) break;
+
+        size_t size = MIN(next.size, max - filled);
+        sherd_copy_uncached((uint8_t *)out + filled, next.data, size);
+        s3_reader_skip(d->reader, size);
+        d->sent += size;
+        filled += size;
     }
-
-    size_t size = MIN(next.size, max);
-    memcpy(out, next.data, size);
-    s3_reader_skip(d->reader, size);
-    d->sent += size;
-    return (ssize_t)size;
+    if (filled == 0) s3_request_wait(r);
+    return (ssize_t)filled;
 }
 
 static void add_validators(struct s3_request *r, const struct s3_head *head)
@@ -91,8 +96,13 @@ static void on_ready(void *context)
     if (outcome != SHERD_OK) {
         s3_fail_outcome(r, outcome);
     } else if (next.size > 0) {
+        const struct sherd_bytes *spans = NULL;
+        size_t span_count = s3_reader_spans(d->reader, &spans);
+
         if (next.size == d->length)
             s3_reply_bytes(r, status_of(d), next);
+        else if (span_count > 0)
+            s3_reply_spans(r, status_of(d), spans, span_count);
         else
             s3_reply_stream(r, status_of(d), d->length, read_body);
         add_headers(r);
@@ -112,7 +122,10 @@ static void send_object(struct s3_request *r)
         add_headers(r);
         return;
     }
-    if (head->manifest.size > 0 && !s3_request_hold(r, MIN(head->size, S3_READER_BYTES))) return;
+
+    uint64_t held_bytes = MIN(MIN(head->size, d->length + S3_PIECE_BYTES), S3_READER_BYTES);
+
+    if (head->manifest.size > 0 && !s3_request_hold(r, held_bytes)) return;
     d->reader = s3_reader_new(&d->object.place, head, d->first, d->length, on_ready, r);
     if (d->reader)
         on_ready(r);

@@ -3,10 +3,15 @@
 #include <sodium.h>
 #include <string.h>
 
+struct s3_place s3_object_place_in(const struct s3_request *r, const struct s3_bucket *bucket,
+                                   struct sherd_bytes key)
+{
+    return (struct s3_place){r->client, bucket->ns, bucket->id, key, r->thread->loop};
+}
+
 struct s3_place s3_object_place(const struct s3_request *r)
 {
-    return (struct s3_place){
-        .client = r->client, .ns = r->bucket.ns, .bucket = r->bucket.id, .key = r->key};
+    return s3_object_place_in(r, &r->bucket, r->key);
 }
 
 void s3_object_format_etag(const uint8_t md5[S3_MD5_SIZE], char out[S3_ETAG_SIZE])
@@ -87,12 +92,4 @@ void s3_object_fail_commit(struct s3_request *r, const struct s3_commit *commit,
         s3_fail(r, S3_CONDITIONAL_REQUEST_CONFLICT);
     else
         s3_fail_with(r, S3_SLOW_DOWN, "Other requests keep changing this object. Try again.");
-}
-
-void s3_object_fail_writer(struct s3_request *r, enum sherd_outcome outcome)
-{
-    if (outcome == SHERD_CONFLICT)
-        s3_fail(r, S3_REQUEST_TIMEOUT);
-    else
-        s3_fail_outcome(r, outcome);
 }

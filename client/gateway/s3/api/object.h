@@ -10,8 +10,10 @@
 
 enum { S3_ETAG_SIZE = 2 * S3_MD5_SIZE + 1 };
 
-/* The object that the request's path names. */
+/* The object that the request's path names, or any other. */
 struct s3_place s3_object_place(const struct s3_request *r);
+struct s3_place s3_object_place_in(const struct s3_request *r, const struct s3_bucket *bucket,
+                                   struct sherd_bytes key);
 
 void s3_object_format_etag(const uint8_t md5[S3_MD5_SIZE], char out[S3_ETAG_SIZE]);
 
@@ -49,8 +51,5 @@ bool s3_object_prepare_commit(struct s3_request *r, struct s3_commit *commit);
 /* Replies to a commit that did not end with OK. */
 void s3_object_fail_commit(struct s3_request *r, const struct s3_commit *commit,
                            enum sherd_outcome outcome);
-
-/* Replies to a failure of an s3_writer. */
-void s3_object_fail_writer(struct s3_request *r, enum sherd_outcome outcome);
 
 #endif

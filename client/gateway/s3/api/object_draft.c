@@ -21,12 +21,6 @@ void s3_draft_fini(struct s3_draft *d)
     gateway_buffer_fini(&d->encoded);
 }
 
-static bool open_writer(struct s3_draft *d)
-{
-    d->writer = s3_writer_new(&d->commit.place, d->head.group, s3_head_blob(&d->head, 0).id);
-    return d->writer || s3_fail_outcome(d->request, SHERD_NO_MEMORY);
-}
-
 static bool name_blob(struct s3_draft *d)
 {
     s3_manifest_add(&d->manifest, (struct s3_blob){s3_blob_random_id(), d->head.size});
@@ -43,24 +37,18 @@ bool s3_draft_open(struct s3_draft *d, uint64_t size)
         return s3_fail_with(r, S3_ENTITY_TOO_LARGE, "The limit for an object is 1 TiB.");
     if (!s3_request_hold(r, MIN(size, S3_WRITER_BYTES))) return false;
     d->head.size = size;
-    if (size > S3_INLINE_MAX && !name_blob(d)) return false;
-    if (size > S3_PIECE_BYTES) return open_writer(d);
-    if (size > S3_INLINE_MAX && !s3_request_hold(r, size)) return false; /* the commit's copy */
-    return gateway_buffer_reserve(&d->bytes, size) || s3_fail_outcome(r, SHERD_NO_MEMORY);
+    if (size <= S3_INLINE_MAX)
+        return gateway_buffer_reserve(&d->bytes, size) || s3_fail_outcome(r, SHERD_NO_MEMORY);
+    if (size <= S3_PIECE_BYTES && !s3_request_hold(r, size)) return false; /* the commit's copy */
+    if (!name_blob(d)) return false;
+    d->writer = s3_writer_new(&d->commit.place, d->head.group, s3_head_blob(&d->head, 0), true);
+    return d->writer || s3_fail_outcome(r, SHERD_NO_MEMORY);
 }
 
 bool s3_draft_add(struct s3_draft *d, struct sherd_bytes bytes)
 {
-    enum sherd_outcome outcome = SHERD_OK;
-
-    if (d->writer) {
-        outcome = s3_writer_add(d->writer, bytes);
-    } else {
-        gateway_buffer_add(&d->bytes, bytes.data, bytes.size);
-        if (d->bytes.has_failed) outcome = SHERD_NO_MEMORY;
-    }
-    if (outcome != SHERD_OK) s3_object_fail_writer(d->request, outcome);
-    return outcome == SHERD_OK;
+    gateway_buffer_add(&d->bytes, bytes.data, bytes.size);
+    return !d->bytes.has_failed || s3_fail_outcome(d->request, SHERD_NO_MEMORY);
 }
 
 void s3_draft_set_digests(struct s3_draft *d, const uint8_t md5[S3_MD5_SIZE],
@@ -75,13 +63,14 @@ void s3_draft_set_digests(struct s3_draft *d, const uint8_t md5[S3_MD5_SIZE],
     d->head.checksum = d->checksum;
 }
 
-/* Stores the only piece under a claim after all, so that further races are cheap to lose. */
-static void publish_with_claim(struct s3_draft *d)
+static void on_stored(void *context, enum sherd_outcome outcome);
+
+static void store_pieces(struct s3_draft *d)
 {
-    d->commit.piece = (struct sherd_bytes){0};
-    if (!open_writer(d) || !s3_draft_add(d, http_view(&d->bytes))) return;
-    gateway_buffer_fini(&d->bytes);
-    s3_draft_publish(d, d->published);
+    if (s3_writer_must_wait(d->writer, S3_WRITER_STORED, on_stored, d))
+        s3_request_wait(d->request);
+    else
+        on_stored(d, s3_writer_outcome(d->writer));
 }
 
 static void on_committed(struct s3_commit *commit, enum sherd_outcome outcome)
@@ -89,7 +78,7 @@ static void on_committed(struct s3_commit *commit, enum sherd_outcome outcome)
     struct s3_draft *d = commit->context;
 
     if (commit->refusal == S3_COMMIT_CONTENDED && commit->piece.size > 0) {
-        publish_with_claim(d);
+        store_pieces(d); /* under a claim after all, so that further races are cheap to lose */
         return;
     }
     if (outcome != SHERD_OK) {
@@ -105,18 +94,18 @@ static void on_stored(void *context, enum sherd_outcome outcome)
     struct s3_draft *d = context;
 
     if (outcome != SHERD_OK) {
-        s3_object_fail_writer(d->request, outcome);
+        s3_fail_writer(d->request, outcome);
         return;
     }
-    if (d->writer) {
-        d->commit.consumed = s3_writer_claim_key(d->writer);
-        d->commit.consumed_version = s3_writer_claim_version(d->writer);
-    } else if (d->head.manifest.size == 0) {
-        d->head.bytes = http_view(&d->bytes);
-    } else { /* There are no bytes if the head keeps the blobs that it has. */
-        d->commit.piece = http_view(&d->bytes);
+    if (d->writer) d->commit.piece = s3_writer_only_piece(d->writer);
+    if (d->commit.piece.size > 0) {
         d->commit.piece_key =
             s3_key_piece(&d->piece_key, d->head.group, s3_head_blob(&d->head, 0).id, 0);
+    } else if (d->writer) {
+        d->commit.consumed = s3_writer_claim_key(d->writer);
+        d->commit.consumed_version = s3_writer_claim_version(d->writer);
+    } else if (d->head.manifest.size == 0) { /* otherwise the head keeps the blobs that it has */
+        d->head.bytes = http_view(&d->bytes);
     }
     d->head.modified_ms = sherd_now_ms(d->request->client);
     d->encoded.size = 0;
@@ -129,11 +118,9 @@ static void on_stored(void *context, enum sherd_outcome outcome)
 
 void s3_draft_publish(struct s3_draft *d, s3_step_fn *published)
 {
-    enum sherd_outcome outcome = d->writer ? s3_writer_finish(d->writer, on_stored, d) : SHERD_OK;
-
     d->published = published;
-    if (d->writer && outcome == SHERD_OK)
-        s3_request_wait(d->request);
+    if (d->writer && s3_writer_only_piece(d->writer).size == 0)
+        store_pieces(d);
     else
-        on_stored(d, outcome);
+        on_stored(d, SHERD_OK);
 }

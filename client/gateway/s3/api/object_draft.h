@@ -12,7 +12,7 @@
 struct s3_draft {
     struct s3_head head;
     struct s3_commit commit;
-    struct s3_writer *writer; /* NULL if the object is inline, or has only one piece */
+    struct s3_writer *writer; /* NULL if the object is inline */
 
     /* For object_draft.c. */
     struct s3_request *request;
@@ -26,7 +26,7 @@ struct s3_draft {
 bool s3_draft_init(struct s3_draft *d, struct s3_request *r, bool takes_headers);
 void s3_draft_fini(struct s3_draft *d);
 
-/* Prepares for exactly `size` bytes. They are given to `writer` or to s3_draft_add(). */
+/* Prepares for exactly `size` bytes. They are given to `writer`, or else to s3_draft_add(). */
 bool s3_draft_open(struct s3_draft *d, uint64_t size);
 bool s3_draft_add(struct s3_draft *d, struct sherd_bytes bytes);
 

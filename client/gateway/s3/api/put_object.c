@@ -4,27 +4,15 @@
 
 static void begin(struct s3_request *r)
 {
-    if (r->length == WEB_LENGTH_UNKNOWN)
-        s3_fail(r, S3_MISSING_CONTENT_LENGTH);
-    else if (s3_draft_init(r->state, r, true))
-        s3_draft_open(r->state, r->length);
-}
-
-static void on_capacity(void *context, enum sherd_outcome outcome)
-{
-    if (outcome == SHERD_OK)
-        s3_request_resume(context);
-    else
-        s3_object_fail_writer(context, outcome);
-}
-
-static void receive(struct s3_request *r, struct sherd_bytes part)
-{
     struct s3_draft *d = r->state;
 
-    if (s3_draft_add(d, part) && d->writer && s3_writer_must_wait(d->writer, on_capacity, r))
-        s3_request_wait(r);
+    if (r->length == WEB_LENGTH_UNKNOWN)
+        s3_fail(r, S3_MISSING_CONTENT_LENGTH);
+    else if (s3_draft_init(d, r, true) && s3_draft_open(d, r->length) && d->writer)
+        s3_request_stream(r, d->writer);
 }
+
+static void receive(struct s3_request *r, struct sherd_bytes part) { s3_draft_add(r->state, part); }
 
 static void reply(struct s3_request *r)
 {
@@ -46,6 +34,7 @@ static void run(struct s3_request *r)
 static void fini(struct s3_request *r) { s3_draft_fini(r->state); }
 
 const struct s3_handler s3_put_object = {.state_size = sizeof(struct s3_draft),
+                                         .takes_object = true,
                                          .begin = begin,
                                          .receive = receive,
                                          .run = run,

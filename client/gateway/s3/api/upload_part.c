@@ -44,7 +44,7 @@ static bool open_writer(struct s3_request *r, uint64_t size)
         return s3_fail_with(r, S3_ENTITY_TOO_LARGE, "The limit for a part is 5 GiB.");
     if (!s3_request_hold(r, MIN(size, S3_WRITER_BYTES))) return false;
     t->part.blob = (struct s3_blob){.id = s3_blob_random_id(), .size = size};
-    t->writer = s3_writer_new(&t->upload.place, t->upload.group, t->part.blob.id);
+    t->writer = s3_writer_new(&t->upload.place, t->upload.group, t->part.blob, false);
     return t->writer || s3_fail_outcome(r, SHERD_NO_MEMORY);
 }
 
@@ -83,21 +83,20 @@ static void on_stored(void *context, enum sherd_outcome outcome)
     if (outcome == SHERD_OK)
         s3_upload_change(&t->upload, add_record, on_published);
     else
-        s3_object_fail_writer(r, outcome);
+        s3_fail_writer(r, outcome);
 }
 
 static void publish(struct s3_request *r, const uint8_t md5[S3_MD5_SIZE],
                     const struct s3_checksum *checksum)
 {
     struct transfer *t = r->state;
-    enum sherd_outcome outcome = s3_writer_finish(t->writer, on_stored, r);
 
     memcpy(t->part.md5, md5, S3_MD5_SIZE);
     t->part.checksum = *checksum;
-    if (outcome == SHERD_OK)
+    if (s3_writer_must_wait(t->writer, S3_WRITER_STORED, on_stored, r))
         s3_request_wait(r);
     else
-        s3_object_fail_writer(r, outcome);
+        on_stored(r, s3_writer_outcome(t->writer));
 }
 
 static void fini(struct s3_request *r)
@@ -126,13 +125,16 @@ static void reply_to_upload(struct s3_request *r)
 
 static void accept_body(struct s3_request *r)
 {
-    enum s3_algorithm algorithm = ((struct transfer *)r->state)->upload.record.algorithm;
+    struct transfer *t = r->state;
+    enum s3_algorithm algorithm = t->upload.record.algorithm;
 
-    if (algorithm != S3_ALGORITHM_NONE && !s3_body_want_checksum(r->body, algorithm))
+    if (algorithm != S3_ALGORITHM_NONE && !s3_body_want_checksum(r->body, algorithm)) {
         s3_fail_with(r, S3_INVALID_REQUEST, "The parts of this upload must use the checksum %s.",
                      s3_algorithm_name(algorithm));
-    else if (open_writer(r, r->length))
+    } else if (open_writer(r, r->length)) {
+        s3_request_stream(r, t->writer);
         s3_request_resume(r);
+    }
 }
 
 static void begin_upload(struct s3_request *r)
@@ -143,31 +145,12 @@ static void begin_upload(struct s3_request *r)
         find_upload(r, accept_body, reply_to_upload);
 }
 
-static void on_capacity(void *context, enum sherd_outcome outcome)
-{
-    if (outcome == SHERD_OK)
-        s3_request_resume(context);
-    else
-        s3_object_fail_writer(context, outcome);
-}
-
-static void receive(struct s3_request *r, struct sherd_bytes bytes)
-{
-    struct transfer *t = r->state;
-    enum sherd_outcome outcome = s3_writer_add(t->writer, bytes);
-
-    if (outcome != SHERD_OK)
-        s3_object_fail_writer(r, outcome);
-    else if (s3_writer_must_wait(t->writer, on_capacity, r))
-        s3_request_wait(r);
-}
-
 static void end_upload(struct s3_request *r) { publish(r, r->body->md5, &r->body->checksum); }
 
 const struct s3_handler s3_upload_part = {
     .state_size = sizeof(struct transfer),
+    .takes_object = true,
     .begin = begin_upload,
-    .receive = receive,
     .run = end_upload,
     .fini = fini,
 };

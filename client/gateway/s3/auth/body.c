@@ -156,6 +156,22 @@ bool s3_body_want_checksum(struct s3_body *body, enum s3_algorithm algorithm)
     return algorithm == S3_ALGORITHM_NONE || algorithm == body->checksum.algorithm;
 }
 
+void s3_body_lend_hashes(struct s3_body *body, struct s3_hashes *out)
+{
+    *out = (struct s3_hashes){
+        {[S3_HASH_ETAG] = body->md5_hash, [S3_HASH_CHECKSUM] = body->checksum_hash}
+    };
+    if (body->has_sha256) out->of[S3_HASH_PAYLOAD] = body->payload_hash;
+    s3_body_return_hashes(body, &(struct s3_hashes){});
+}
+
+void s3_body_return_hashes(struct s3_body *body, const struct s3_hashes *hashes)
+{
+    body->md5_hash = hashes->of[S3_HASH_ETAG];
+    body->checksum_hash = hashes->of[S3_HASH_CHECKSUM];
+    if (body->has_sha256) body->payload_hash = hashes->of[S3_HASH_PAYLOAD];
+}
+
 /* The lines of aws-chunked */
 
 /* Checks the signature in `sha256` against what was hashed since the last one. */

@@ -63,6 +63,11 @@ const struct s3_refusal *s3_body_init(struct s3_body *body, const struct s3_mess
  * false if the client has chosen another. */
 bool s3_body_want_checksum(struct s3_body *body, enum s3_algorithm algorithm);
 
+/* For a caller that hashes the payload itself. It takes the hashes before the first read, and gives
+ * them back before the end. The body goes on checking the signatures of chunks. */
+void s3_body_lend_hashes(struct s3_body *body, struct s3_hashes *out);
+void s3_body_return_hashes(struct s3_body *body, const struct s3_hashes *hashes);
+
 /* Consumes at least one byte from the front of *input, which is not empty. *data is set to the
  * payload among the consumed bytes, and may be empty. */
 const struct s3_refusal *s3_body_read(struct s3_body *body, struct sherd_bytes *input,

@@ -40,6 +40,12 @@ struct s3_hash {
     };
 };
 
+/* All that a body is hashed with. Those of S3_ALGORITHM_NONE are not wanted. */
+enum { S3_HASH_ETAG, S3_HASH_CHECKSUM, S3_HASH_PAYLOAD, S3_HASHES };
+struct s3_hashes {
+    struct s3_hash of[S3_HASHES];
+};
+
 size_t s3_algorithm_size(enum s3_algorithm algorithm);
 const char *s3_algorithm_name(enum s3_algorithm algorithm);    /* "CRC32" */
 const char *s3_algorithm_header(enum s3_algorithm algorithm);  /* "x-amz-checksum-crc32" */

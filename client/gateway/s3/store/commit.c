@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <sherd/async.h>
 
-#include "client/gateway/core/loop.h"
 #include "client/gateway/s3/store/claim.h"
 #include "client/gateway/s3/store/conditions.h"
 
@@ -17,10 +16,15 @@ static void refuse(struct s3_commit *c, enum s3_commit_refusal refusal)
     c->done(c, SHERD_CONFLICT);
 }
 
+static enum sherd_outcome outcome_of(int rc)
+{
+    return rc == -ENOMEM ? SHERD_NO_MEMORY : SHERD_BAD_ARGUMENT;
+}
+
 /* Ends the commit if its next step could not be begun. */
 static void check(struct s3_commit *c, int rc)
 {
-    if (rc < 0) c->done(c, rc == -ENOMEM ? SHERD_NO_MEMORY : SHERD_BAD_ARGUMENT);
+    if (rc < 0) c->done(c, outcome_of(rc));
 }
 
 static void prepare(struct s3_commit *c, enum sherd_op_kind kind, void (*done)(struct sherd_op *op))
@@ -100,14 +104,12 @@ static void on_consumed_read(struct sherd_op *op)
         refuse(c, S3_COMMIT_CONSUMED_GONE);
 }
 
-static void on_transacted(void *context, enum sherd_outcome outcome)
+static void on_transacted(struct gateway_errand *errand)
 {
-    struct s3_commit *c = context;
+    struct s3_commit *c = errand->context;
 
-    sherd_txn_end(c->txn);
-    c->txn = NULL;
-    if (outcome != SHERD_CONFLICT) {
-        c->done(c, outcome);
+    if (c->outcome != SHERD_CONFLICT) {
+        c->done(c, c->outcome);
     } else if (c->consumed.size == 0) {
         repeat(c);
     } else {
@@ -117,32 +119,58 @@ static void on_transacted(void *context, enum sherd_outcome outcome)
     }
 }
 
-/* c->op is the read of the old head. `replaced` is its group, if it has one. */
-static int transact(struct s3_commit *c, const struct s3_group *replaced)
+static void end_transaction(void *context, enum sherd_outcome outcome)
 {
-    uint64_t now_ms = sherd_now_ms(c->place.client);
+    struct s3_commit *c = context;
+
+    sherd_txn_end(c->txn);
+    c->txn = NULL;
+    c->outcome = outcome;
+    if (c->job.errand.home)
+        gateway_errand_return(&c->job.errand);
+    else
+        on_transacted(&c->job.errand);
+}
+
+/* c->op is the read of the old head. */
+static void submit_transaction(struct gateway_errand *errand, struct sherd_client *client)
+{
+    struct s3_commit *c = errand->context;
     struct sherd_op write = {.kind = c->head.size > 0 ? SHERD_OP_SET : SHERD_OP_DELETE,
                              .ns = c->place.ns,
                              .key = s3_key_view(&c->key),
                              .value = c->head};
     struct sherd_op piece = {
         .kind = SHERD_OP_SET, .ns = c->place.ns, .key = c->piece_key, .value = c->piece};
-    int rc = sherd_txn_begin(c->place.client, 0, &c->txn);
+    int rc = sherd_txn_begin(client, 0, &c->txn);
 
-    if (rc < 0) return rc;
-    rc = sherd_txn_expect(c->txn, &c->op);
+    if (rc == 0) rc = sherd_txn_expect(c->txn, &c->op);
     if (rc == 0) rc = sherd_txn_write(c->txn, &write);
     if (rc == 0 && c->piece.size > 0) rc = sherd_txn_write(c->txn, &piece);
     if (rc == 0 && c->consumed.size > 0)
         rc = s3_txn_consume(c->txn, c->place.ns, c->consumed, c->consumed_version);
-    if (rc == 0 && c->tidied) rc = s3_txn_claim(c->txn, &c->place, *c->tidied, now_ms);
-    if (rc == 0 && replaced) rc = s3_txn_claim(c->txn, &c->place, *replaced, now_ms + S3_CLAIM_MS);
-    if (rc == 0) rc = sherd_txn_submit(c->txn, on_transacted, c);
-    if (rc < 0) {
-        sherd_txn_end(c->txn);
-        c->txn = NULL;
-    }
-    return rc;
+    if (rc == 0 && c->tidied) rc = s3_txn_claim(c->txn, &c->place, *c->tidied, c->now_ms);
+    if (rc == 0 && c->frees_group)
+        rc = s3_txn_claim(c->txn, &c->place, c->replaced, c->now_ms + S3_CLAIM_MS);
+    if (rc == 0) rc = sherd_txn_submit(c->txn, end_transaction, c);
+    if (rc < 0) end_transaction(c, outcome_of(rc));
+}
+
+/* `replaced` is the group of the old head, if it has one. A piece is coded in a bulk thread. */
+static void transact(struct s3_commit *c, const struct s3_group *replaced)
+{
+    c->now_ms = sherd_now_ms(c->place.client);
+    c->frees_group = replaced != NULL;
+    if (replaced) c->replaced = *replaced;
+    c->job = (struct gateway_bulk_job){
+        .errand = {.done = on_transacted, .context = c},
+        .run = submit_transaction,
+        .ns = c->place.ns
+    };
+    if (c->piece.size > 0)
+        gateway_bulk_send(c->place.loop, &c->job);
+    else
+        submit_transaction(&c->job.errand, c->place.client);
 }
 
 /* ---- The decision ---- */
@@ -159,7 +187,7 @@ static void decide(struct s3_commit *c, const struct s3_head *old, struct sherd_
     else if (c->kept && !(old && s3_head_has_group(old, *c->kept)))
         refuse(c, S3_COMMIT_CONTENDED);
     else if (frees_blobs || !is_alone(c))
-        check(c, transact(c, frees_blobs ? &old->group : NULL));
+        transact(c, frees_blobs ? &old->group : NULL);
     else if (!old && c->head.size == 0)
         c->done(c, SHERD_OK);
     else
@@ -179,7 +207,7 @@ static void on_read(struct sherd_op *op)
         decide(c, NULL, found.version);
     else if (op->outcome == SHERD_LOST && found.version.clock != 0 && !needs_head(c) &&
              !c->if_absent)
-        check(c, transact(c, NULL)); /* a lost object can be replaced or removed */
+        transact(c, NULL); /* a lost object can be replaced or removed */
     else if (op->outcome != SHERD_OK)
         c->done(c, op->outcome);
     else if (!s3_head_decode((struct sherd_bytes){found.data, found.size}, &old))

@@ -5,6 +5,7 @@
 #ifndef SHERD_CLIENT_GATEWAY_S3_STORE_COMMIT_H
 #define SHERD_CLIENT_GATEWAY_S3_STORE_COMMIT_H
 
+#include "client/gateway/core/bulk.h"
 #include "client/gateway/core/sender.h"
 #include "client/gateway/s3/store/head.h"
 
@@ -50,8 +51,15 @@ struct s3_commit {
     /* For commit.c. */
     struct s3_key key;
     struct sherd_op op;
-    struct sherd_txn *txn;
     uint64_t deadline_ms;
+
+    /* Its transaction. */
+    struct gateway_bulk_job job;
+    struct sherd_txn *txn;
+    uint64_t now_ms;
+    bool frees_group;
+    struct s3_group replaced;
+    enum sherd_outcome outcome;
 };
 
 /* Returns 0, or a negative errno, after which `done` is not called. */

@@ -15,5 +15,5 @@ uint64_t s3_blob_random_id(void)
     uint64_t id;
 
     randombytes_buf(&id, sizeof id);
-    return id | 1;
+    return id << 2 | 2; /* even, and not 0 */
 }

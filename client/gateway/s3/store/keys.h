@@ -7,9 +7,10 @@
 /* An object's name, and the way to it. */
 struct s3_place {
     struct sherd_client *client;
-    uint32_t ns;            /* with SHERD_NS_RESERVED */
-    uint64_t bucket;        /* its random id */
-    struct sherd_bytes key; /* at most S3_OBJECT_KEY_MAX bytes */
+    uint32_t ns;               /* with SHERD_NS_RESERVED */
+    uint64_t bucket;           /* its random id */
+    struct sherd_bytes key;    /* at most S3_OBJECT_KEY_MAX bytes */
+    struct gateway_loop *loop; /* of `client`; needed only for pieces */
 };
 
 struct s3_group s3_group_random(void);

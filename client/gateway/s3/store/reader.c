@@ -3,14 +3,17 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "client/gateway/core/bulk.h"
 #include "client/gateway/s3/store/claim.h"
-#include "client/gateway/s3/store/pieces.h"
+
+enum { SMALL_BYTES = 128 << 10 }; /* so much of a piece is not worth the way to another thread */
 
 struct slot {
     struct s3_reader *reader;
-    struct sherd_op op;
+    struct gateway_bulk_job job;
+    struct sherd_piece_read read;
     struct s3_key key;
-    size_t size, at, end; /* of the piece, and the bytes of it that are still wanted */
+    size_t span, at; /* the next bytes are in this span of the read, from here on */
     unsigned attempts;
     bool is_in_flight;
 };
@@ -26,7 +29,8 @@ struct s3_reader {
     size_t blob_index; /* where the next piece to ask for lies */
     uint64_t offset;   /* in that blob, or in the bytes of an inline object */
     uint64_t unasked;
-    size_t first_slot, slot_count;
+    size_t first_slot, slot_count, ring_size;
+    struct s3_window window;
 
     uint64_t renewed_ms;
     bool is_renewing;
@@ -34,26 +38,17 @@ struct s3_reader {
     struct s3_key claim_key;
     struct gateway_buffer claim_value;
 
-    struct slot slots[]; /* a ring of S3_READER_PIECES; none for an inline object */
+    struct slot slots[]; /* a ring; none for an inline object */
 };
 
 static bool is_inline(const struct s3_reader *r) { return r->head.manifest.size == 0; }
 
-static bool submit(struct s3_reader *r, struct sherd_op *op)
-{
-    if (sherd_submit(r->place.client, op) < 0) {
-        op->outcome = SHERD_NO_MEMORY;
-        return false;
-    }
-    r->pending++;
-    return true;
-}
-
 static void wind_up(struct s3_reader *r)
 {
     if (r->pending > 0) return;
-    for (size_t i = 0; i < S3_READER_PIECES && !is_inline(r); i++)
-        sherd_value_fini(&r->slots[i].op.result);
+    for (size_t i = 0; i < r->ring_size; i++)
+        sherd_piece_read_fini(&r->slots[i].read);
+    s3_window_close(&r->window);
     gateway_buffer_fini(&r->claim_value);
     free(r);
 }
@@ -109,28 +104,49 @@ static void renew(struct s3_reader *r)
                                     .key = s3_key_claim(&r->claim_key, r->head.group, S3_BLOB_ALL),
                                     .done = on_claim_read,
                                     .context = r};
-    r->is_renewing = submit(r, &r->claim_op);
+    r->is_renewing = sherd_submit(r->place.client, &r->claim_op) == 0;
+    r->pending += r->is_renewing;
 }
 
 /* ---- Pieces ---- */
 
-static void on_piece(struct sherd_op *op);
+static void on_piece(struct gateway_errand *errand);
+
+static void on_read(struct sherd_piece_read *read) { gateway_errand_return(read->context); }
+
+/* Mostly in a bulk thread. */
+static void read_piece(struct gateway_errand *errand, struct sherd_client *client)
+{
+    struct slot *slot = errand->context;
+
+    if (sherd_piece_read_submit(client, &slot->read) == 0) return;
+    slot->read.outcome = SHERD_NO_MEMORY;
+    gateway_errand_return(errand);
+}
 
 static void submit_piece(struct slot *slot)
 {
+    struct s3_reader *r = slot->reader;
+
+    sherd_piece_read_fini(&slot->read);
     slot->attempts++;
-    slot->op = (struct sherd_op){.kind = SHERD_OP_GET,
-                                 .ns = slot->reader->place.ns,
-                                 .key = s3_key_view(&slot->key),
-                                 .timeout_ms = S3_PIECE_TIMEOUT_MS,
-                                 .done = on_piece,
-                                 .context = slot};
-    slot->is_in_flight = submit(slot->reader, &slot->op);
+    slot->is_in_flight = true;
+    slot->job = (struct gateway_bulk_job){
+        .errand = {.done = on_piece, .context = slot},
+          .run = read_piece, .ns = r->place.ns
+    };
+    r->pending++;
+    if (slot->read.is_plain || slot->read.length > SMALL_BYTES || slot->attempts > 1) {
+        gateway_bulk_send(r->place.loop, &slot->job);
+        return;
+    }
+    gateway_errand_leave(&slot->job.errand, r->place.loop);
+    read_piece(&slot->job.errand, r->place.client);
 }
 
-static void on_piece(struct sherd_op *op)
+static void on_piece(struct gateway_errand *errand)
 {
-    struct slot *slot = op->context;
+    struct slot *slot = errand->context;
     struct s3_reader *r = slot->reader;
 
     r->pending--;
@@ -139,7 +155,7 @@ static void on_piece(struct sherd_op *op)
         wind_up(r);
         return;
     }
-    if (s3_piece_may_retry(op->outcome, slot->attempts)) submit_piece(slot);
+    if (s3_piece_may_retry(slot->read.outcome, slot->attempts)) submit_piece(slot);
     if (r->is_awaited && !r->slots[r->first_slot].is_in_flight) {
         r->is_awaited = false;
         r->on_ready(r->context);
@@ -148,27 +164,37 @@ static void on_piece(struct sherd_op *op)
 
 static void ask_next(struct s3_reader *r)
 {
-    struct slot *slot = &r->slots[(r->first_slot + r->slot_count++) % S3_READER_PIECES];
+    struct slot *slot = &r->slots[(r->first_slot + r->slot_count++) % r->ring_size];
     struct s3_blob blob = s3_head_blob(&r->head, r->blob_index);
 
     for (; r->offset >= blob.size; blob = s3_head_blob(&r->head, ++r->blob_index))
         r->offset -= blob.size;
 
-    uint64_t index = r->offset / S3_PIECE_BYTES;
+    size_t piece_bytes = s3_blob_piece_bytes(blob.id), first = r->offset % piece_bytes;
+    size_t size = MIN(piece_bytes, blob.size - (r->offset - first));
+
     slot->reader = r;
     slot->attempts = 0;
-    slot->size = MIN(S3_PIECE_BYTES, blob.size - index * S3_PIECE_BYTES);
-    slot->at = r->offset % S3_PIECE_BYTES;
-    slot->end = MIN(slot->size, slot->at + r->unasked);
-    r->offset += slot->end - slot->at;
-    r->unasked -= slot->end - slot->at;
-    s3_key_piece(&slot->key, r->head.group, blob.id, (uint32_t)index);
+    slot->span = slot->at = 0;
+    slot->read = (struct sherd_piece_read){.ns = r->place.ns,
+                                           .key = s3_key_piece(&slot->key, r->head.group, blob.id,
+                                                               (uint32_t)(r->offset / piece_bytes)),
+                                           .size = size,
+                                           .first = first,
+                                           .length = MIN(size - first, r->unasked),
+                                           .place = s3_block_place(blob.id, r->offset - first),
+                                           .is_plain = s3_blob_is_plain(blob.id),
+                                           .timeout_ms = S3_PIECE_TIMEOUT_MS,
+                                           .done = on_read,
+                                           .context = &slot->job.errand};
+    r->offset += slot->read.length;
+    r->unasked -= slot->read.length;
     submit_piece(slot);
 }
 
 static void ask_ahead(struct s3_reader *r)
 {
-    while (r->unasked > 0 && r->slot_count < S3_READER_PIECES)
+    while (r->unasked > 0 && r->slot_count < MIN(s3_window_size(&r->window), r->ring_size))
         ask_next(r);
 }
 
@@ -176,16 +202,20 @@ struct s3_reader *s3_reader_new(const struct s3_place *place, const struct s3_he
                                 uint64_t first, uint64_t length, void (*on_ready)(void *context),
                                 void *context)
 {
-    size_t slots = head->manifest.size > 0 ? S3_READER_PIECES : 0;
+    size_t pieces = MIN(length / S3_PLAIN_PIECE_BYTES + 2, S3_WINDOW_MAX);
+    size_t slots = head->manifest.size > 0 ? pieces : 0;
     struct s3_reader *r = calloc(1, sizeof *r + slots * sizeof(struct slot));
 
     if (!r) return NULL;
-    r->place = (struct s3_place){.client = place->client, .ns = place->ns};
+    r->place = *place;
+    r->place.key = (struct sherd_bytes){0};
     r->head = *head;
     r->on_ready = on_ready;
     r->context = context;
     r->offset = first;
     r->unasked = length;
+    r->ring_size = slots;
+    if (length > S3_READER_BYTES) s3_window_open(&r->window);
     r->renewed_ms = sherd_now_ms(place->client);
     return r;
 }
@@ -208,14 +238,24 @@ enum sherd_outcome s3_reader_peek(struct s3_reader *r, struct sherd_bytes *out)
     ask_ahead(r);
 
     const struct slot *slot = &r->slots[r->first_slot];
+
+    if (slot->is_in_flight && !r->is_awaited) s3_window_widen(&r->window);
     r->is_awaited = slot->is_in_flight;
     if (slot->is_in_flight) return SHERD_OK;
-    if (slot->op.outcome != SHERD_OK && slot->op.outcome != SHERD_NOT_FOUND)
-        return slot->op.outcome;
-    if (slot->op.result.size != slot->size) return SHERD_LOST;
-    *out =
-        (struct sherd_bytes){(const char *)slot->op.result.data + slot->at, slot->end - slot->at};
+    if (slot->read.outcome != SHERD_OK)
+        return slot->read.outcome == SHERD_NOT_FOUND ? SHERD_LOST : slot->read.outcome;
+
+    const struct sherd_bytes span = slot->read.spans[slot->span];
+
+    *out = (struct sherd_bytes){(const char *)span.data + slot->at, span.size - slot->at};
     return SHERD_OK;
+}
+
+size_t s3_reader_spans(const struct s3_reader *r, const struct sherd_bytes **out)
+{
+    if (r->slot_count != 1 || r->unasked > 0) return 0;
+    *out = r->slots[r->first_slot].read.spans;
+    return r->slots[r->first_slot].read.span_count;
 }
 
 void s3_reader_skip(struct s3_reader *r, size_t size)
@@ -228,10 +268,11 @@ void s3_reader_skip(struct s3_reader *r, size_t size)
 
     struct slot *slot = &r->slots[r->first_slot];
     slot->at += size;
-    if (slot->at < slot->end) return;
-    sherd_value_fini(&slot->op.result);
-    slot->op.result = (struct sherd_value){0};
-    r->first_slot = (r->first_slot + 1) % S3_READER_PIECES;
+    if (slot->at < slot->read.spans[slot->span].size) return;
+    slot->at = 0;
+    if (++slot->span < slot->read.span_count) return;
+    sherd_piece_read_fini(&slot->read);
+    r->first_slot = (r->first_slot + 1) % r->ring_size;
     r->slot_count--;
     ask_ahead(r);
 }

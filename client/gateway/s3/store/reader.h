@@ -8,8 +8,10 @@
 #include <sherd/async.h>
 
 #include "client/gateway/s3/store/head.h"
+#include "client/gateway/s3/store/pieces.h"
 
-enum { S3_READER_PIECES = 6, S3_READER_BYTES = S3_READER_PIECES * S3_PIECE_BYTES };
+/* That a reader holds at most, beside its share of the process's budget. */
+enum { S3_READER_BYTES = S3_WINDOW_MIN * S3_PIECE_BYTES };
 
 struct s3_reader;
 
@@ -23,9 +25,13 @@ struct s3_reader *s3_reader_new(const struct s3_place *place, const struct s3_he
 /* It may be called at any time. NULL is allowed. */
 void s3_reader_free(struct s3_reader *r);
 
-/* Shows the next bytes, at most a piece, which are valid until they are skipped. With OK and no
+/* Shows the next bytes, which are valid until they are skipped. With OK and no
  * bytes, wait for `on_ready`. It must not be called at the end of the range. */
 enum sherd_outcome s3_reader_peek(struct s3_reader *r, struct sherd_bytes *out);
 void s3_reader_skip(struct s3_reader *r, size_t size);
+
+/* After a first peek that has shown bytes: if the whole range lies in one piece, it points *out to
+ * its spans and returns their number. Otherwise it returns 0. */
+size_t s3_reader_spans(const struct s3_reader *r, const struct sherd_bytes **out);
 
 #endif

@@ -5,33 +5,40 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/gateway/core/bulk.h"
 #include "client/gateway/s3/store/claim.h"
-#include "client/gateway/s3/store/pieces.h"
-
-/* Pieces that leave together share the syncs of each node, which cost more than their bytes do. */
-enum { BATCH_PIECES = S3_WRITER_PIECES / 2 };
+#include "client/gateway/s3/store/hashers.h"
 
 struct piece {
     struct s3_writer *writer;
-    STAILQ_ENTRY(piece) link;
+    TAILQ_ENTRY(piece) link;
     uint32_t index;
     unsigned attempts;
-    size_t size;
+    size_t size; /* without checks, once it is full */
+    bool is_in_flight, is_stored, is_hashed;
+    struct gateway_bulk_job job;
     struct sherd_op op;
     struct s3_key key;
-    char data[S3_PIECE_BYTES];
+    uint8_t blocks[];
 };
 
 struct s3_writer {
     struct s3_place place;
     struct s3_group group;
-    uint64_t blob;
+    struct s3_blob blob;
+    uint64_t added;
     enum sherd_outcome failure;
 
     struct piece *filling;
-    STAILQ_HEAD(, piece) queue; /* full, and not in flight */
-    uint32_t next_index;
-    unsigned unstored, in_flight; /* the first counts the queue too */
+    TAILQ_HEAD(, piece) pieces; /* full, and not yet both stored and hashed */
+    unsigned count, unstored, in_flight;
+    struct s3_window window;
+    bool keeps_piece;
+
+    struct s3_hashes hashes;
+    struct piece *hashing;
+    struct s3_hash_job jobs[S3_HASHES];
+    unsigned job_count;
 
     struct s3_key claim_key;
     struct gateway_buffer claim_value;
@@ -43,7 +50,8 @@ struct s3_writer {
 
     sherd_done_fn *done;
     void *context;
-    bool is_finishing, is_freed;
+    enum s3_writer_goal goal;
+    bool is_freed;
     bool keeps_claim; /* it is consumed or already due, or a piece may still arrive late */
     char key[];
 };
@@ -123,19 +131,41 @@ static void write_claim(struct s3_writer *w, uint64_t deadline_ms)
 
 /* ---- Pieces ---- */
 
-static void on_piece(struct sherd_op *op)
+static void release_if_done(struct s3_writer *w, struct piece *piece)
 {
-    struct piece *piece = op->context;
+    if (!piece->is_stored || !piece->is_hashed) return;
+    TAILQ_REMOVE(&w->pieces, piece, link);
+    w->count--;
+    free(piece);
+}
+
+static void on_set(struct sherd_op *op) { gateway_errand_return(op->context); }
+
+/* In a bulk thread. */
+static void set_piece(struct gateway_errand *errand, struct sherd_client *client)
+{
+    struct piece *piece = errand->context;
+
+    if (sherd_submit(client, &piece->op) == 0) return;
+    piece->op.outcome = SHERD_NO_MEMORY;
+    gateway_errand_return(errand);
+}
+
+static void on_piece(struct gateway_errand *errand)
+{
+    struct piece *piece = errand->context;
     struct s3_writer *w = piece->writer;
+    enum sherd_outcome outcome = piece->op.outcome;
 
     w->in_flight--;
-    if (op->outcome == SHERD_UNCERTAIN) w->keeps_claim = true;
-    if (s3_piece_may_retry(op->outcome, piece->attempts)) {
-        STAILQ_INSERT_HEAD(&w->queue, piece, link);
-    } else {
-        if (op->outcome != SHERD_OK) fail(w, op->outcome);
+    piece->is_in_flight = false;
+    if (outcome == SHERD_UNCERTAIN) w->keeps_claim = true;
+    if (outcome == SHERD_OK) {
         w->unstored--;
-        free(piece);
+        piece->is_stored = true;
+        release_if_done(w, piece);
+    } else if (!s3_piece_may_retry(outcome, piece->attempts)) {
+        fail(w, outcome);
     }
     advance(w);
 }
@@ -143,53 +173,119 @@ static void on_piece(struct sherd_op *op)
 static void submit_piece(struct s3_writer *w, struct piece *piece)
 {
     piece->attempts++;
+    piece->job = (struct gateway_bulk_job){
+        .errand = {.done = on_piece, .context = piece},
+          .run = set_piece, .ns = w->place.ns
+    };
     piece->op = (struct sherd_op){
         .kind = SHERD_OP_SET,
         .ns = w->place.ns,
-        .key = s3_key_piece(&piece->key, w->group, w->blob, piece->index),
-        .value = {piece->data, piece->size},
+        .key = s3_key_piece(&piece->key, w->group, w->blob.id, piece->index),
+        .value = {piece->blocks, sherd_piece_stored_size(piece->size)},
         .timeout_ms = S3_PIECE_TIMEOUT_MS,
-        .done = on_piece,
-        .context = piece
+        .done = on_set,
+        .context = &piece->job.errand
     };
-    if (sherd_submit(w->place.client, &piece->op) < 0) {
-        fail(w, SHERD_NO_MEMORY);
-        return;
-    }
-    STAILQ_REMOVE_HEAD(&w->queue, link);
+    piece->is_in_flight = true;
     w->in_flight++;
+    gateway_bulk_send(w->place.loop, &piece->job);
 }
 
 /* A piece is sent only if it will end before the claim does, or the collector could miss it. */
 static void submit_due(struct s3_writer *w)
 {
     uint64_t now_ms = sherd_now_ms(w->place.client);
+    bool is_all_stored = w->added == w->blob.size && w->unstored == 0 && w->deadline_ms != 0;
+    struct piece *piece;
 
-    if (w->failure == SHERD_OK && !w->is_claiming &&
-        now_ms + S3_CLAIM_MS >= w->deadline_ms + S3_CLAIM_RENEW_MS &&
-        !(w->is_finishing && w->unstored == 0))
+    if (w->failure != SHERD_OK || w->keeps_piece) return;
+    if (!w->is_claiming && !is_all_stored &&
+        now_ms + S3_CLAIM_MS >= w->deadline_ms + S3_CLAIM_RENEW_MS)
         write_claim(w, now_ms + S3_CLAIM_MS);
-    if (!w->is_finishing && w->unstored - w->in_flight < BATCH_PIECES) return;
-    while (w->failure == SHERD_OK && !STAILQ_EMPTY(&w->queue) && w->in_flight < S3_WRITER_PIECES &&
-           now_ms + S3_PIECE_TIMEOUT_MS < w->deadline_ms)
-        submit_piece(w, STAILQ_FIRST(&w->queue));
-}
-
-static void queue_filling(struct s3_writer *w)
-{
-    STAILQ_INSERT_TAIL(&w->queue, w->filling, link);
-    w->filling = NULL;
-    w->unstored++;
+    if (now_ms + S3_PIECE_TIMEOUT_MS >= w->deadline_ms) return;
+    TAILQ_FOREACH(piece, &w->pieces, link)
+    if (!piece->is_stored && !piece->is_in_flight) submit_piece(w, piece);
 }
 
 static bool begin_piece(struct s3_writer *w)
 {
-    w->filling = malloc(sizeof *w->filling);
+    size_t size = MIN(w->blob.size - w->added, S3_PIECE_BYTES);
+
+    w->filling = malloc(sizeof(*w->filling) + sherd_piece_stored_size(size));
     if (!w->filling) return false;
-    memset(w->filling, 0, offsetof(struct piece, op));
+    memset(w->filling, 0, offsetof(struct piece, job));
     w->filling->writer = w;
-    w->filling->index = w->next_index++;
+    w->filling->index = (uint32_t)(w->added / S3_PIECE_BYTES);
+    w->filling->size = size;
     return true;
+}
+
+/* Copies as much as the current block takes, and returns how much that is. */
+static size_t fill_block(struct s3_writer *w, const uint8_t *bytes, size_t size)
+{
+    size_t at = w->added % SHERD_BLOCK_BYTES, start = w->added % S3_PIECE_BYTES - at;
+    size_t block_size = MIN(w->filling->size - start, SHERD_BLOCK_BYTES);
+    uint8_t *block = w->filling->blocks + sherd_piece_stored_size(start);
+
+    size = MIN(size, block_size - at);
+    memcpy(block + at, bytes, size);
+    if (at + size == block_size)
+        sherd_piece_seal_block(block, block_size, s3_block_place(w->blob.id, w->added));
+    w->added += size;
+    if (start + at + size < w->filling->size) return size;
+    TAILQ_INSERT_TAIL(&w->pieces, w->filling, link);
+    w->filling = NULL;
+    w->count++;
+    w->unstored++;
+    return size;
+}
+
+/* ---- Hashing ---- */
+
+static void on_hashed(struct gateway_errand *errand)
+{
+    struct s3_writer *w = errand->context;
+
+    errand->context = NULL;
+    if (--w->job_count > 0) return;
+    w->hashing->is_hashed = true;
+    release_if_done(w, w->hashing);
+    w->hashing = NULL;
+    advance(w);
+}
+
+static struct piece *first_unhashed(const struct s3_writer *w)
+{
+    struct piece *piece = TAILQ_FIRST(&w->pieces);
+
+    while (piece && piece->is_hashed)
+        piece = TAILQ_NEXT(piece, link);
+    return piece;
+}
+
+static void hash_due(struct s3_writer *w)
+{
+    struct piece *piece = w->hashing ? w->hashing : first_unhashed(w);
+    bool is_urgent = w->is_freed || w->added == w->blob.size || w->goal != S3_WRITER_SPACE ||
+                     (piece && piece->is_stored);
+
+    for (unsigned i = 0; piece && i < S3_HASHES; i++) {
+        struct s3_hash_job *job = &w->jobs[i];
+
+        if (w->hashing && is_urgent && job->errand.context) s3_hashers_hurry(w->place.loop, job);
+        if (w->hashing || w->hashes.of[i].algorithm == S3_ALGORITHM_NONE) continue;
+        *job = (struct s3_hash_job){
+            .errand = {.done = on_hashed, .context = w},
+            .hash = &w->hashes.of[i],
+            .blocks = piece->blocks,
+            .size = piece->size,
+            .is_urgent = is_urgent
+        };
+        w->job_count++;
+        s3_hashers_add(w->place.loop, job);
+    }
+    assert(!piece || w->job_count > 0);
+    w->hashing = piece;
 }
 
 /* ---- Progress ---- */
@@ -197,24 +293,36 @@ static bool begin_piece(struct s3_writer *w)
 static bool is_busy(const struct s3_writer *w)
 {
     if (w->failure != SHERD_OK) return false;
-    return w->is_finishing ? w->unstored > 0 || w->is_claiming : w->unstored >= S3_WRITER_PIECES;
+    switch (w->goal) {
+    case S3_WRITER_SPACE: return w->added < w->blob.size && w->count >= s3_window_size(&w->window);
+    case S3_WRITER_HASHED: return w->hashing != NULL;
+    default: return w->unstored > 0 || w->is_claiming;
+    }
 }
 
 static void wind_up(struct s3_writer *w)
 {
-    if (w->in_flight > 0 || w->is_claiming) return;
+    if (w->hashing) hash_due(w);
+    if (w->in_flight > 0 || w->is_claiming || w->hashing) return;
     if (!w->keeps_claim && w->deadline_ms != 0) {
         w->keeps_claim = true;
         write_claim(w, sherd_now_ms(w->place.client));
         if (w->is_claiming) return;
     }
-    for (struct piece *piece = STAILQ_FIRST(&w->queue), *next; piece; piece = next) {
-        next = STAILQ_NEXT(piece, link);
+    for (struct piece *piece = TAILQ_FIRST(&w->pieces), *next; piece; piece = next) {
+        next = TAILQ_NEXT(piece, link);
         free(piece);
     }
     free(w->filling);
+    s3_window_close(&w->window);
     gateway_buffer_fini(&w->claim_value);
     free(w);
+}
+
+static void start_due(struct s3_writer *w)
+{
+    submit_due(w);
+    hash_due(w);
 }
 
 /* The writer may be gone when this returns. */
@@ -226,13 +334,14 @@ static void advance(struct s3_writer *w)
         wind_up(w);
         return;
     }
-    submit_due(w);
+    start_due(w);
     if (!done || is_busy(w)) return;
     w->done = NULL;
     done(w->context, w->failure);
 }
 
-struct s3_writer *s3_writer_new(const struct s3_place *place, struct s3_group group, uint64_t blob)
+struct s3_writer *s3_writer_new(const struct s3_place *place, struct s3_group group,
+                                struct s3_blob blob, bool keeps_only_piece)
 {
     struct s3_writer *w = calloc(1, sizeof *w + place->key.size);
 
@@ -241,8 +350,10 @@ struct s3_writer *s3_writer_new(const struct s3_place *place, struct s3_group gr
     w->place.key.data = memcpy(w->key, place->key.data, place->key.size);
     w->group = group;
     w->blob = blob;
-    STAILQ_INIT(&w->queue);
-    s3_key_claim(&w->claim_key, group, blob);
+    w->keeps_piece = keeps_only_piece && blob.size <= S3_PIECE_BYTES;
+    TAILQ_INIT(&w->pieces);
+    if (blob.size > (uint64_t)S3_WINDOW_MIN * S3_PIECE_BYTES) s3_window_open(&w->window);
+    s3_key_claim(&w->claim_key, group, blob.id);
     submit_due(w);
     return w;
 }
@@ -254,41 +365,42 @@ void s3_writer_free(struct s3_writer *w)
     wind_up(w);
 }
 
+struct s3_hashes *s3_writer_hashes(struct s3_writer *w) { return &w->hashes; }
+
 enum sherd_outcome s3_writer_add(struct s3_writer *w, struct sherd_bytes bytes)
 {
+    assert(w->failure != SHERD_OK || bytes.size <= w->blob.size - w->added);
     for (size_t at = 0; at < bytes.size && w->failure == SHERD_OK;) {
-        if (!w->filling && !begin_piece(w)) {
+        if (w->filling || begin_piece(w))
+            at += fill_block(w, (const uint8_t *)bytes.data + at, bytes.size - at);
+        else
             fail(w, SHERD_NO_MEMORY);
-            break;
-        }
-
-        size_t size = MIN(bytes.size - at, S3_PIECE_BYTES - w->filling->size);
-        memcpy(w->filling->data + w->filling->size, (const char *)bytes.data + at, size);
-        w->filling->size += size;
-        at += size;
-        if (w->filling->size == S3_PIECE_BYTES) queue_filling(w);
     }
-    submit_due(w);
+    start_due(w);
     return w->failure;
 }
 
-bool s3_writer_must_wait(struct s3_writer *w, sherd_done_fn *done, void *context)
+bool s3_writer_must_wait(struct s3_writer *w, enum s3_writer_goal goal, sherd_done_fn *done,
+                         void *context)
 {
+    w->goal = goal;
+    if (goal == S3_WRITER_STORED) w->keeps_piece = false;
+    if (goal != S3_WRITER_SPACE) start_due(w);
     if (!is_busy(w)) return false;
+    if (goal == S3_WRITER_SPACE && w->unstored == w->count) s3_window_widen(&w->window);
     w->done = done;
     w->context = context;
     return true;
 }
 
-enum sherd_outcome s3_writer_finish(struct s3_writer *w, sherd_done_fn *done, void *context)
+enum sherd_outcome s3_writer_outcome(const struct s3_writer *w) { return w->failure; }
+
+struct sherd_bytes s3_writer_only_piece(const struct s3_writer *w)
 {
-    if (w->filling) queue_filling(w);
-    w->is_finishing = true;
-    submit_due(w);
-    /* If all is stored already, a look at the claim gives `done` its later turn. */
-    if (w->failure == SHERD_OK && !is_busy(w)) submit_claim_op(w, SHERD_OP_GET, on_claim_read);
-    s3_writer_must_wait(w, done, context);
-    return w->failure;
+    const struct piece *piece = w->keeps_piece ? TAILQ_FIRST(&w->pieces) : NULL;
+
+    if (!piece) return (struct sherd_bytes){0};
+    return (struct sherd_bytes){piece->blocks, sherd_piece_stored_size(piece->size)};
 }
 
 struct sherd_bytes s3_writer_claim_key(const struct s3_writer *w)

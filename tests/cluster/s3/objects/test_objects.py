@@ -12,7 +12,7 @@ import zlib
 
 from s3test import KIB, MIB, S3Test, request, wait_until
 
-SIZES = (0, 1, 64 * KIB, 64 * KIB + 1, MIB, 9 * MIB + 3, MIB + 1, 3 * MIB)
+SIZES = (0, 1, 64 * KIB, 64 * KIB + 1, 2 * MIB, 9 * MIB + 3, 2 * MIB + 1, 4 * MIB)
 SMALL_AND_LARGE = (100, 100 * KIB)
 
 

@@ -53,10 +53,10 @@ class Space(S3Test):
         self.put("replaced", b"small")
         slow_upload = self.begin_upload("slow", slow, SURVIVOR)
 
-        # The gateway sends three pieces at a time.
+        # The gateway stores only whole pieces, of 2 MiB.
         self.begin_upload("kept", os.urandom(9 * MIB))
         self.begin_upload("new", os.urandom(9 * MIB))
-        wait_until(lambda: stored_mib() >= 2 + 40 + 3 + 3 + 18)
+        wait_until(lambda: stored_mib() >= 2 + 40 + 3 + 2 + 16)
         os.kill(int(os.environ["GATEWAY_PID"]), signal.SIGKILL)
         self.s3 = client(SURVIVOR)
         self.addCleanup(self.s3.close)
@@ -69,7 +69,7 @@ class Space(S3Test):
             slow_upload.send(b"x")
             slow += b"x"
             time.sleep(1)
-        wait_until(lambda: stored_mib() < 2 + 40 + 3 + 1, 30)
+        wait_until(lambda: stored_mib() < 2 + 40 + 2 + 1, 30)
         self.assertTrue(received + reply.read() == replaced)
         rest = bytes(3 * MIB + KIB - len(slow))
         slow_upload.send(rest)

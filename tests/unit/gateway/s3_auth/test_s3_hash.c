@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "client/gateway/s3/auth/hash.h"
+#include "client/gateway/s3/auth/md5_lanes.h"
 #include "client/gateway/s3/auth/text.h"
 
 enum { DATA_SIZE = 1100 };
@@ -71,12 +71,40 @@ static void test_parts_combine(void **state)
     }
 }
 
+static void test_lanes_agree_with_single_streams(void **)
+{
+    enum { BEFORE = 128, IN_LANES = 640, AFTER = 77 };
+
+    for (unsigned count = 1; count <= S3_MD5_LANES; count++) {
+        struct s3_hash hashes[S3_MD5_LANES], *each[S3_MD5_LANES];
+        const uint8_t *parts[S3_MD5_LANES];
+
+        for (unsigned i = 0; i < count; i++) {
+            each[i] = &hashes[i];
+            parts[i] = data + (size_t)i * 13 + BEFORE;
+            s3_hash_init(each[i], S3_MD5);
+            s3_hash_add(each[i], parts[i] - BEFORE, BEFORE);
+        }
+        s3_md5_add_lanes(each, parts, count, IN_LANES);
+        for (unsigned i = 0; i < count; i++) {
+            s3_hash_add(each[i], parts[i] + IN_LANES, AFTER);
+
+            struct s3_checksum got = s3_hash_end(each[i]);
+            struct s3_checksum wanted =
+                s3_checksum_of(S3_MD5, parts[i] - BEFORE, BEFORE + IN_LANES + AFTER);
+
+            assert_true(s3_checksum_is_equal(&got, &wanted));
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_known_digests),
         cmocka_unit_test(test_bytes_and_runs_agree),
         cmocka_unit_test(test_parts_combine),
+        cmocka_unit_test(test_lanes_agree_with_single_streams),
     };
 
     for (size_t i = 0; i < DATA_SIZE; i++)

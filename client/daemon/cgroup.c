@@ -1,11 +1,11 @@
-#include "server/context/cgroup.h"
+#include "client/daemon/cgroup.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
-#include "server/context/kernel_file.h"
+#include "client/daemon/kernel_file.h"
 
 enum { TEXT_BYTES = 4096 };
 

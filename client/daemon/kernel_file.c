@@ -1,4 +1,4 @@
-#include "server/context/kernel_file.h"
+#include "client/daemon/kernel_file.h"
 
 #include <fcntl.h>
 #include <limits.h>

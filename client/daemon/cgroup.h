@@ -3,8 +3,8 @@
  * Of the process's group and those above it, the one with the lowest limit counts, together with
  * all that runs in it. The groups are looked up at each call, since a process can be moved.
  * `root` stands before /proc and /sys, and is "" except in tests. */
-#ifndef SHERD_SERVER_CONTEXT_CGROUP_H
-#define SHERD_SERVER_CONTEXT_CGROUP_H
+#ifndef SHERD_CLIENT_DAEMON_CGROUP_H
+#define SHERD_CLIENT_DAEMON_CGROUP_H
 
 #include <stdint.h>
 

@@ -1,6 +1,6 @@
 /* kernel_file.h - reads the small text files of /proc and /sys, without allocating. */
-#ifndef SHERD_SERVER_CONTEXT_KERNEL_FILE_H
-#define SHERD_SERVER_CONTEXT_KERNEL_FILE_H
+#ifndef SHERD_CLIENT_DAEMON_KERNEL_FILE_H
+#define SHERD_CLIENT_DAEMON_KERNEL_FILE_H
 
 #include <stddef.h>
 #include <stdint.h>
