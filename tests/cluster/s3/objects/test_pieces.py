@@ -33,8 +33,8 @@ class Ranges(S3Test):
                 self.check_range(body, first, size)
 
     def test_at_the_edges_of_blocks_shards_and_pieces(self):
-        for number, options in enumerate(["--code 2+1", "--code 3+0", "--code 1+2", "--compress lz4",
-                                          "--tier memory"]):
+        kinds = "--code 2+1", "--code 3+0", "--code 1+2", "--compress lz4", "--tier memory"
+        for number, options in enumerate(kinds):
             sherd("ns", "create", f"edges{number}", *options.split())
             self.bucket = self.new_bucket(
                 CreateBucketConfiguration={"LocationConstraint": f"edges{number}"})
