@@ -113,7 +113,7 @@ def cached(folder: Path) -> Iterator[None]:
 def load(build: Path, options: argparse.Namespace) -> Figures:
     """Loads values of 1 KiB into six nodes, and reads them."""
     records = "--records", options.records
-    read = "run", "-w", "read", *records, "--duration", "4s", "--warmup", 0
+    read = "run", "-w", "read", *records, "--warmup", 0
     with cluster(build, options, 6) as c:
         before = device_bytes(c.folder)
         figures = {"load, a second": c.bench("load", *records, "--depth", 256)["ops_s"]}
@@ -121,8 +121,9 @@ def load(build: Path, options: argparse.Namespace) -> Figures:
         figures["device bytes for each byte"] = (device_bytes(c.folder) - before) / loaded
         figures["disk bytes for each byte"] = c.disk_bytes() / loaded
         with cached(c.folder):
-            c.bench(*read)
-            figures["cached reads, a second"] = c.bench(*read)["ops_s"]
+            c.bench(*read, "--duration", "4s")
+            # A compaction of the indexes can take ten seconds, so a shorter sample is luck.
+            figures["cached reads, a second"] = c.bench(*read, "--duration", "20s")["ops_s"]
     return figures
 
 
