@@ -4,8 +4,12 @@ import collections
 import contextlib
 import hashlib
 import http.client
+import json
 import os
+import pathlib
+import signal
 import ssl
+import subprocess
 import time
 import unittest
 import urllib.parse
@@ -77,6 +81,24 @@ def wait_until(condition, seconds=60, pause=0.1):
         if time.monotonic() > deadline:
             raise AssertionError(f"the condition did not hold within {seconds} s")
         time.sleep(pause)
+
+
+def stored_mib(namespace=None):
+    words = [os.environ["SHERD"], *(["-n", namespace] if namespace else []), "du", "--json"]
+    return json.loads(subprocess.check_output(words))["total"]["stored_bytes"] / MIB
+
+
+@contextlib.contextmanager
+def frozen(*nodes):
+    folder = pathlib.Path(os.environ["CLUSTER"])
+    pids = [int((folder / f"node-{node}.pid").read_text().split()[0]) for node in nodes]
+    try:
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+        yield
+    finally:
+        for pid in pids:
+            os.kill(pid, signal.SIGCONT)
 
 
 class S3Test(unittest.TestCase):

@@ -4,23 +4,8 @@ import concurrent.futures
 import contextlib
 import http.client
 import os
-import pathlib
-import signal
 
-from s3test import MIB, S3Test, connect, request, sign, wait_until
-
-
-@contextlib.contextmanager
-def frozen(*nodes):
-    folder = pathlib.Path(os.environ["CLUSTER"])
-    pids = [int((folder / f"node-{node}.pid").read_text().split()[0]) for node in nodes]
-    try:
-        for pid in pids:
-            os.kill(pid, signal.SIGSTOP)
-        yield
-    finally:
-        for pid in pids:
-            os.kill(pid, signal.SIGCONT)
+from s3test import MIB, S3Test, connect, frozen, request, sign, wait_until
 
 
 class Outage(S3Test):

@@ -1,22 +1,15 @@
 """Space comes back, and only once nobody needs it. s3_space.sh starts two gateways."""
 
 import contextlib
-import json
 import os
 import signal
 import socket
-import subprocess
 import time
 
-from s3test import KIB, MIB, S3Test, client, connect, sign, wait_until
+from s3test import KIB, MIB, S3Test, client, connect, sign, stored_mib, wait_until
 
 SURVIVOR = os.environ["SURVIVOR_ENDPOINT"]
 CLAIM_SECONDS = 75
-
-
-def stored_mib():
-    report = json.loads(subprocess.check_output([os.environ["SHERD"], "du", "--json"]))
-    return sum(ns["stored_bytes"] for ns in report["namespaces"]) / MIB
 
 
 class Space(S3Test):

@@ -1,15 +1,10 @@
 """The collector, with two gateways at work. It waits for the real deadline of a claim."""
 
-import json
 import os
 
 import s3test
-from s3test import MIB
-from test_server import code_of, new_namespace, placed, sherd
-
-
-def stored_mib(namespace):
-    return json.loads(sherd("-n", namespace, "du", "--json"))["total"]["stored_bytes"] / MIB
+from s3test import MIB, stored_mib
+from test_server import code_of, new_namespace, placed
 
 
 class Collector(s3test.S3Test):
