@@ -39,7 +39,8 @@ is_waiting $reader
 rm "$work/fault"
 wait $reader || fail "the read has failed: $(cat "$work/waited")"
 cmp -s "$work/waited" "$work/value" || fail "other bytes were read"
-status_says '"hits":0,"misses":1,"promotions":1,' --json # it counts once, however often it waited
+# It misses once, however often it waited. The client asks anew twice a second, and those are hits.
+status_says '"misses":1,"promotions":1,' --json
 
 echo '== a sync hangs'
 echo 'hang fdatasync' >"$work/fault"
