@@ -3,7 +3,7 @@ include(CMakePackageConfigHelpers)
 # Everything of the client but its logs, compiled once.
 sherd_sources(sources base access net value engine engine/cluster engine/operations engine/raft engine/near
   engine/origin api/origin
-  api api/accounts api/buckets api/control api/context api/list api/near api/object api/snapshot
+  api api/accounts api/buckets api/control api/context api/large api/list api/near api/snapshot
   api/snapshot/restore api/txn api/watch)
 list(FILTER sources EXCLUDE REGEX "/base/(log|refusals|test_hooks)\\.c$")
 add_library(sherd_client_objects OBJECT ${sources})

@@ -21,6 +21,7 @@ struct sherd_client {
     uint32_t timeout_ms;
     uint16_t uploads; /* of values in chunks, so far */
     unsigned watches; /* that were not ended */
+    struct sherd_carrier carrier;
     LIST_HEAD(, sherd_client_cleanup) cleanups;
 };
 
@@ -181,6 +182,8 @@ void sherd_client_set_timeout_ms(struct sherd_client *c, uint32_t timeout_ms)
 {
     c->timeout_ms = timeout_ms;
 }
+
+struct sherd_carrier *sherd_client_carrier(struct sherd_client *c) { return &c->carrier; }
 
 uint16_t sherd_client_next_upload(struct sherd_client *c) { return c->uploads++; }
 

@@ -11,10 +11,7 @@
 #include "client/engine/engine.h"
 #include "client/value/key_space.h"
 
-enum {
-    SHERD_POLL_MS = 20,     /* between two checks of something that does not wake a poll */
-    SHERD_CHUNKS_AHEAD = 3, /* chunks of one value that are in flight at a time */
-};
+enum { SHERD_POLL_MS = 20 }; /* between two checks of something that does not wake a poll */
 
 /* Opens a client and its engine; sherd_close() frees both. 0, or negative errno. */
 int sherd_client_open(const struct sherd_engine_config *config, struct sherd_client **out);
@@ -27,6 +24,16 @@ void sherd_client_set_timeout_ms(struct sherd_client *c, uint32_t timeout_ms);
 
 /* A number that tells this client's large uploads apart. It wraps around. */
 uint16_t sherd_client_next_upload(struct sherd_client *c);
+
+struct sherd_piece_job;
+
+/* As given to sherd_blob_set_carrier(), or zero. */
+struct sherd_carrier {
+    bool (*carry)(void *context, struct sherd_piece_job *job);
+    void *context;
+};
+
+struct sherd_carrier *sherd_client_carrier(struct sherd_client *c);
 
 /* While a client has watches, sherd_next_timeout_ms() asks for a poll every SHERD_POLL_MS. */
 void sherd_client_add_watch(struct sherd_client *c);

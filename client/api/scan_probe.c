@@ -50,7 +50,7 @@ void sherd_probe_begin(struct sherd_probe *p, const struct sherd_partition *part
 
     const struct sherd_meta *meta = &choice.seen->meta;
 
-    p->found.size = meta->size;
+    p->found.size = sherd_meta_value_size(meta);
     p->found.is_lost = (meta->flags & SHERD_META_LOST) != 0;
     p->version = sherd_version_of(choice.seen->version);
     p->stamp = (meta->flags & SHERD_META_LARGE) ? meta->checksum : 0;
@@ -69,7 +69,7 @@ static void stat_key(struct sherd_probe *p, struct sherd_bytes key)
 
 static bool has_more_chunks(const struct sherd_probe *p)
 {
-    return p->next_chunk * (uint64_t)SHERD_VALUE_MAX < p->found.size;
+    return p->next_chunk < sherd_chunk_count(p->stamp, p->found.size);
 }
 
 static void stat_chunks(struct sherd_probe *p)

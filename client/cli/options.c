@@ -105,7 +105,7 @@ static const struct row {
     [CLI_WAIT] = {"wait", WHOLE_SECONDS, FIELD(wait_s), 1, WAIT_S_MAX, "TIME",
                   "wait up to 2min, or so many seconds, for all to be in order"},
     [CLI_MAX_VALUE] = {"max-value", SIZE, FIELD(max_value_bytes), 0, SHERD_LARGE_MAX, "SIZE",
-                       "largest value; 0: 1GiB (default)"},
+                       "largest value, up to 1GiB; 0: 1TiB (default)"},
     [CLI_DEFAULT_TTL] = {"default-ttl", WHOLE_SECONDS, FIELD(default_ttl_s), 0, TTL_S_MAX, "TIME",
                          "values expire after 1h, or so many seconds; 0: never (default)"},
     [CLI_COMPRESS] = {"compress", TEXT, FIELD(compress), 0, 0, "HOW",

@@ -154,7 +154,7 @@ static const char *remedy_of(const struct cli *cli, enum sherd_outcome outcome)
     case SHERD_TOO_BIG:
         if (is_in_raft(cli))
             return " of this raft namespace, which is 256 KiB at most ('sherd ns list')";
-        return " of 4 MiB (1 GiB with 'sherd set --file'), or than its namespace allows ('sherd ns "
+        return " of 4 MiB (1 TiB with 'sherd set --file'), or than its namespace allows ('sherd ns "
                "list')";
     case SHERD_DENIED:
         return "; 'sherd user list' shows your rights, and --credential names another key file";

@@ -12,7 +12,7 @@
 #include "client/gateway/core/bulk.h"
 #include "client/gateway/monitor.h"
 #include "client/gateway/options.h"
-#include "client/gateway/s3/collector.h"
+#include "client/gateway/s3/expirer.h"
 #include "client/gateway/s3/s3.h"
 #include "client/gateway/s3/store/hashers.h"
 #include "client/gateway/search/search.h"
@@ -92,12 +92,11 @@ static bool start_search(struct gateway *gateway)
     return gateway->search != NULL;
 }
 
-/* Returns the collector, or NULL. */
-static struct s3_collector *start_s3(struct gateway *gateway)
+/* Returns the expirer, or NULL. */
+static struct s3_expirer *start_s3(struct gateway *gateway)
 {
-    gateway->bulk = gateway_bulk_start(gateway, gateway->helpers);
-    gateway->hashers = gateway->bulk ? s3_hashers_start(gateway->helpers) : NULL;
-    return gateway->hashers ? s3_collector_start(gateway) : NULL;
+    gateway->hashers = s3_hashers_start(gateway->helpers);
+    return gateway->hashers ? s3_expirer_start(gateway) : NULL;
 }
 
 int main(int argc, char **argv)
@@ -105,7 +104,7 @@ int main(int argc, char **argv)
     static struct gateway_options options;
     struct gateway_endpoint endpoints[GATEWAY_ADDRESSES_MAX];
     struct gateway_monitor *monitor = NULL;
-    struct s3_collector *collector = NULL;
+    struct s3_expirer *expirer = NULL;
     struct gateway_mqtt *mqtt = NULL;
     size_t count = 0;
     sigset_t signals;
@@ -124,7 +123,11 @@ int main(int argc, char **argv)
         (options.needs_search && !start_search(&options.gateway)) ||
         gateway_monitor_open(&options.gateway, &options.metrics, &monitor) < 0)
         _exit(SHERD_EXIT_ENVIRONMENT);
-    if (options.needs_access_keys && (collector = start_s3(&options.gateway)) == NULL)
+    if (options.gateway.helpers > 0) {
+        options.gateway.bulk = gateway_bulk_start(&options.gateway, options.gateway.helpers);
+        if (!options.gateway.bulk) _exit(SHERD_EXIT_ENVIRONMENT);
+    }
+    if (options.needs_access_keys && (expirer = start_s3(&options.gateway)) == NULL)
         _exit(SHERD_EXIT_ENVIRONMENT);
     if (options.needs_mqtt && (mqtt = gateway_mqtt_start(&options.gateway, &options.mqtt)) == NULL)
         _exit(SHERD_EXIT_ENVIRONMENT);
@@ -142,7 +145,7 @@ int main(int argc, char **argv)
     if (!is_clean) _exit(SHERD_EXIT_ENVIRONMENT); /* unfinished requests still hold their memory */
 
     bool has_mqtt_stopped = gateway_mqtt_stop(mqtt);
-    s3_collector_stop(collector);
+    s3_expirer_stop(expirer);
     s3_hashers_stop(options.gateway.hashers);
     gateway_bulk_stop(options.gateway.bulk);
     gateway_monitor_close(monitor);

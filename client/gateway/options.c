@@ -106,7 +106,7 @@ static void set_threads(struct gateway_options *o)
     bool has_near_cache = sherd_arguments_find(&o->arguments, "near-cache") != NULL;
 
     o->gateway.threads = number_of(o, "threads", has_near_cache ? 1 : fitting, GATEWAY_THREADS_MAX);
-    if (o->needs_access_keys)
+    if (o->needs_access_keys || o->needs_search) /* S3 and HTTP have large values */
         o->gateway.helpers = number_of(o, "threads", fitting, GATEWAY_THREADS_MAX);
 }
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "client/base/log.h"
+#include "client/gateway/core/bulk.h"
 #include "client/gateway/core/connection.h"
 #include "client/gateway/core/lobby.h"
 #include "client/gateway/core/tls.h"
@@ -168,6 +169,7 @@ int gateway_worker_start(struct gateway *gateway, const struct gateway_endpoint 
     int rc =
         worker ? gateway_loop_new(gateway, &worker->thread.loop, error, sizeof(error)) : -ENOMEM;
 
+    if (rc == 0) gateway_bulk_attach(worker->thread.loop);
     if (rc < 0) {
         log_error("%s", error);
     } else if ((rc = set_up(worker, endpoints, count, mqtt)) < 0) {

@@ -92,9 +92,12 @@ static bool choose_limits(struct report_ns_change *c, struct sherd_ns *ns)
     const char *ttl = c->given[REPORT_NS_DEFAULT_TTL];
     uint64_t bytes = ns->value_max;
 
-    if (size && (sherd_parse_size(size, &bytes) < 0 || bytes > SHERD_LARGE_MAX))
-        return refuse(c, REPORT_NS_MAX_VALUE, "must be a size of up to 1GiB, not '%.60s'", size);
-    ns->value_max = (uint32_t)bytes;
+    if (size && (sherd_parse_size(size, &bytes) < 0 ||
+                 (bytes > UINT64_C(1) << 30 && bytes != SHERD_LARGE_MAX)))
+        return refuse(
+            c, REPORT_NS_MAX_VALUE,
+            "must be a size of up to 1GiB, or 0 for the general limit of 1TiB, not '%.60s'", size);
+    ns->value_max = bytes != SHERD_LARGE_MAX ? (uint32_t)bytes : 0;
     if (quota && (sherd_parse_size(quota, &ns->quota_bytes) < 0 || ns->quota_bytes > INT64_MAX))
         return refuse(c, REPORT_NS_QUOTA, "must be a size such as 10GiB, not '%.60s'", quota);
     if (ttl && (sherd_parse_duration(ttl, MS, &ns->ttl_ms) < 0 || ns->ttl_ms > TTL_MS_MAX ||

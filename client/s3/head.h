@@ -6,9 +6,8 @@
 #include "client/s3/keys.h"
 
 enum { S3_INLINE_MAX = 64 << 10, S3_BLOBS_MAX = 10000 };
-enum { S3_MANIFEST_ENTRY_BYTES = 16, S3_HEAD_MULTIPART = 1 /* a flag */ };
-
-#define S3_OBJECT_MAX (UINT64_C(1) << 40)
+enum { S3_MANIFEST_ENTRY_BYTES = 16 };
+enum { S3_HEAD_MULTIPART = 1, S3_HEAD_COPY = 2 }; /* flags */
 
 struct s3_blob {
     uint64_t id, size;
@@ -22,6 +21,9 @@ struct s3_head {
     const char *checksum_name;  /* of its header, as "x-amz-checksum-crc32"; empty if it has none */
     const char *checksum;       /* base64; a composite one ends in "-N" */
     struct sherd_bytes headers; /* a name and a value for each, as texts of fields.h */
+
+    /* Of a copy that shares its group: the key of the head for which that was written. */
+    struct sherd_bytes original;
 
     struct sherd_bytes manifest; /* its blobs; empty if the object is inline */
     struct s3_group group;       /* with a manifest */
@@ -75,7 +77,7 @@ static inline bool s3_head_has_its_size(const struct s3_head *head)
     for (size_t i = 0; i < s3_head_blob_count(head); i++) {
         struct s3_blob blob = s3_head_blob(head, i);
 
-        if (blob.id == S3_BLOB_ALL || blob.size > S3_OBJECT_MAX) return false;
+        if (blob.id == S3_BLOB_ALL || blob.size > SHERD_LARGE_MAX) return false;
         sum += blob.size;
     }
     return sum == head->size;
@@ -88,14 +90,21 @@ static inline bool s3_head_decode(struct sherd_bytes value, struct s3_head *out)
     uint64_t format = s3_field_take_number(&in, 1);
     uint64_t flags = s3_field_take_number(&in, 1);
 
-    *out = (struct s3_head){.is_multipart = flags == S3_HEAD_MULTIPART};
-    if (format != S3_FORMAT || flags > S3_HEAD_MULTIPART) return false;
+    *out = (struct s3_head){.is_multipart = (flags & S3_HEAD_MULTIPART) != 0};
+    if (format != S3_FORMAT || flags > (S3_HEAD_MULTIPART | S3_HEAD_COPY)) return false;
     out->size = s3_field_take_number(&in, 8);
     out->modified_ms = s3_field_take_number(&in, 8);
     out->etag = s3_field_take_text(&in);
     out->checksum_name = s3_field_take_text(&in);
     out->checksum = s3_field_take_text(&in);
     out->headers = s3_field_take_bytes(&in, s3_field_take_number(&in, 4));
+    if (flags & S3_HEAD_COPY) {
+        struct sherd_bytes key;
+        uint64_t bucket;
+
+        out->original = s3_field_take_bytes(&in, s3_field_take_number(&in, 2));
+        if (!s3_key_parse_head(out->original, &bucket, &key)) return false;
+    }
 
     size_t count = s3_field_take_number(&in, 2);
     if (count > 0) {

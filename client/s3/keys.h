@@ -4,20 +4,21 @@
  *   o bucket key                 the head of an object (head.h)
  *   d group blob index           a piece of a blob
  *   c group [blob]               a claim on a group, or on one blob of it (claim.h)
+ *   r group bucket key           a reference: this object is a copy that shares the group
  *   u bucket key 0 group         a multipart upload
  *   p group number               a part of it
  *   R [name]                     a restore of the namespace, or of this bucket, has not ended
  *
  * Numbers are big-endian, so that keys sort by them. A blob is the body of one PutObject or
- * UploadPart. A group holds the blobs of one object or upload, and is never shared.
+ * UploadPart. A group holds the blobs of one object or upload.
  *
- * The gateway and the library share this folder, which has only headers so that the library gets no
- * symbols without its prefix. The servers know the letters B, R and c (coord/map/claim.h). */
+ * The gateway, the library and the servers' collector share this folder, which has only headers so
+ * that the library gets no symbols without its prefix. coord/map/claim.h knows B, R and c too. */
 #ifndef SHERD_CLIENT_S3_KEYS_H
 #define SHERD_CLIENT_S3_KEYS_H
 
 #include <assert.h>
-#include <sherd/sherd.h>
+#include <sherd/blob.h>
 
 #include "client/s3/fields.h"
 
@@ -28,6 +29,7 @@ enum s3_record_kind {
     S3_RECORD_PIECE = 'd',
     S3_RECORD_HEAD = 'o',
     S3_RECORD_PART = 'p',
+    S3_RECORD_REFERENCE = 'r',
     S3_RECORD_UPLOAD = 'u',
 };
 
@@ -36,7 +38,6 @@ enum {
     S3_OBJECT_KEY_MAX = 1024,
     S3_KEY_BUCKET_BYTES = 9, /* before the object's key, in the key of a head or an upload */
     S3_GROUP_BYTES = 16,
-    S3_PIECE_BYTES = 2 << 20, /* of a blob, without the checks of its blocks (sherd/piece.h) */
     S3_PLAIN_PIECE_BYTES = 1 << 20, /* of a plain blob */
 };
 
@@ -47,7 +48,7 @@ static inline bool s3_blob_is_plain(uint64_t id) { return id % 2 != 0; }
 
 static inline size_t s3_blob_piece_bytes(uint64_t id)
 {
-    return s3_blob_is_plain(id) ? S3_PLAIN_PIECE_BYTES : S3_PIECE_BYTES;
+    return s3_blob_is_plain(id) ? S3_PLAIN_PIECE_BYTES : (size_t)SHERD_PIECE_BYTES;
 }
 
 struct s3_group {
@@ -143,6 +144,28 @@ static inline struct sherd_bytes s3_key_piece(struct s3_key *out, struct s3_grou
     return s3_key_add_number(out, index, 4);
 }
 
+/* It is followed by the key of the head, and is the prefix of all references without that. */
+static inline struct sherd_bytes s3_key_references(struct s3_key *out, struct s3_group group)
+{
+    return s3_key_in_group(out, S3_RECORD_REFERENCE, group, S3_BLOB_ALL);
+}
+
+static inline struct sherd_bytes s3_key_reference(struct s3_key *out, struct s3_group group,
+                                                  struct sherd_bytes head_key)
+{
+    s3_key_references(out, group);
+    return s3_key_add(out, head_key.data, head_key.size);
+}
+
+/* The key of the head that a reference names, or nothing. */
+static inline struct sherd_bytes s3_key_referrer(struct sherd_bytes reference)
+{
+    struct s3_fields in = {.rest = reference};
+
+    s3_field_take_bytes(&in, 1 + S3_GROUP_BYTES);
+    return in.has_failed ? (struct sherd_bytes){0} : in.rest;
+}
+
 /* The prefix of the uploads whose object keys begin with `prefix`. */
 static inline struct sherd_bytes s3_key_uploads(struct s3_key *out, uint64_t bucket,
                                                 struct sherd_bytes prefix)
@@ -190,6 +213,14 @@ enum { S3_UPLOAD_GROUP_BITS = 6 };
 static inline uint8_t s3_upload_group_byte(uint64_t bits)
 {
     return (uint8_t)(0x80 | (bits & ((1U << S3_UPLOAD_GROUP_BITS) - 1)));
+}
+
+/* If not, the group has no parts. */
+static inline bool s3_group_may_be_of_upload(struct s3_group group)
+{
+    for (size_t i = 0; i < S3_GROUP_BYTES; i++)
+        if (group.bytes[i] != s3_upload_group_byte(group.bytes[i])) return false;
+    return true;
 }
 
 /* *object_key points into `key`. False: it is not the key of an upload. */

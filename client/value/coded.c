@@ -17,13 +17,13 @@ static struct sherd_meta meta_of(const struct sherd_new_value *value)
 {
     struct sherd_meta meta = {
         .expires_ms = value->expires_ms,
-        .size = (uint32_t)sherd_new_value_size(value),
         .attributes_size = (uint16_t)value->attributes.size,
     };
 
     if (value->tombstone)
         return (struct sherd_meta){.expires_ms = value->kept_until_ms,
                                    .flags = SHERD_META_TOMBSTONE};
+    sherd_meta_set_value_size(&meta, sherd_new_value_size(value));
     if (value->chunks.stamp != 0) {
         meta.flags = SHERD_META_LARGE;
         meta.checksum = value->chunks.stamp;

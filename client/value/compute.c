@@ -193,7 +193,7 @@ enum sherd_outcome sherd_compute(const struct sherd_op *op, const struct sherd_c
     out->tombstone = op->expires_ms != 0 && op->expires_ms <= wall_ms;
     if (sherd_plan_of(op->kind).is_join) {
         out->chunks = (struct sherd_chunks_name){
-            .stamp = op->large, .uploader = (uint64_t)op->delta, .size = (uint32_t)op->number};
+            .stamp = op->large, .uploader = (uint64_t)op->delta, .size = (uint64_t)op->number};
         return SHERD_OK;
     }
     switch ((int)op->kind) {

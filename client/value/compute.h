@@ -33,7 +33,7 @@ struct sherd_plan sherd_plan_of(enum sherd_op_kind kind);
 struct sherd_chunks_name {
     uint64_t stamp;    /* 0: the value is not large */
     uint64_t uploader; /* 0: the client that writes the value */
-    uint32_t size;
+    uint64_t size;
 };
 
 /* The value that is there now, and how long new ones last where nothing is said of that (0: for

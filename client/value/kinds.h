@@ -22,7 +22,7 @@
 #define SHERD_OP_JOIN         SHERD_OP_INTERNAL(3)
 #define SHERD_OP_JOIN_CAS     SHERD_OP_INTERNAL(4)
 #define SHERD_OP_JOIN_REPLACE SHERD_OP_INTERNAL(5)
-/* After this, the upload `large` can never become the value. */
+/* After this, no write with a ballot below the clock `large` takes effect. */
 #define SHERD_OP_SHUT SHERD_OP_INTERNAL(6)
 
 /* Lets a cache's nodes drop the parity of the version `expect`. */

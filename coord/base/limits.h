@@ -2,6 +2,8 @@
 #ifndef SHERD_COORD_BASE_LIMITS_H
 #define SHERD_COORD_BASE_LIMITS_H
 
+#include <stdint.h>
+
 enum {
     SHERD_SLOTS_MAX = 32,    /* k + m; a slot set is one uint32_t */
     SHERD_UNDECIDED_MAX = 8, /* undecided entries of one key on one node */
@@ -19,8 +21,9 @@ enum {
     SHERD_NODES_MAX = 256,          /* of a cluster */
     SHERD_OPEN_EPOCHS_MAX = 16,     /* epochs of one partition since its last clean one */
     SHERD_KEY_BYTES_MAX = 1064,     /* 1024 of a caller's, and what names a chunk and a namespace */
-    SHERD_VALUE_BYTES_MAX = 4 << 20,   /* of what is written at once; larger ones are in chunks */
-    SHERD_LARGE_BYTES_MAX = 1 << 30,   /* ... of the whole */
+    SHERD_VALUE_BYTES_MAX = 4 << 20, /* of what is written at once; larger ones are in chunks */
+    SHERD_CHUNK_BYTES = 2 << 20,     /* of the value, in one of those */
+    SHERD_GIB = 1 << 30,
     SHERD_ATTRIBUTES_BYTES_MAX = 8192, /* beside a value */
     SHERD_CODED_BYTES_MAX =
         SHERD_VALUE_BYTES_MAX + SHERD_ATTRIBUTES_BYTES_MAX, /* cut into shards */
@@ -52,5 +55,7 @@ enum {
     SHERD_READ_LEASE_WAIT_MS = 2500,
     SHERD_FINISH_PATIENCE_US = 500000, /* for a round of a Finish: a message may be lost */
 };
+
+#define SHERD_LARGE_BYTES_MAX (UINT64_C(1) << 40) /* of a value in chunks */
 
 #endif

@@ -14,6 +14,7 @@ uint8_t *sherd_meta_put_fields(uint8_t *at, const struct sherd_meta *m)
     if (m->k != 0) at = sherd_bytes_put_u8(put_head(at, SHERD_FIELD_K, 1), m->k);
     if (m->left_out != 0)
         at = sherd_bytes_put_u32(put_head(at, SHERD_FIELD_LEFT_OUT, 4), m->left_out);
+    if (m->gibs != 0) at = sherd_bytes_put_u16(put_head(at, SHERD_FIELD_GIBS, 2), m->gibs);
     return at;
 }
 
@@ -21,6 +22,7 @@ uint8_t *sherd_meta_put_fields(uint8_t *at, const struct sherd_meta *m)
 static uint32_t take_known(struct sherd_bytes_reader *in, uint8_t tag, struct sherd_meta *m)
 {
     if (tag == SHERD_FIELD_LEFT_OUT) return m->left_out = sherd_bytes_take_u32(in);
+    if (tag == SHERD_FIELD_GIBS) return m->gibs = sherd_bytes_take_u16(in);
 
     uint8_t value = sherd_bytes_take_u8(in);
 
@@ -41,7 +43,7 @@ bool sherd_meta_take_fields(struct sherd_bytes_reader *in, struct sherd_meta *m)
         uint8_t tag = sherd_bytes_take_u8(&fields), size = sherd_bytes_take_u8(&fields);
         size_t left = sherd_bytes_left(&fields);
 
-        if (tag > SHERD_FIELD_LEFT_OUT)
+        if (tag > SHERD_FIELD_GIBS)
             sherd_bytes_take(&fields, size);
         else
             sherd_bytes_require(in, take_known(&fields, tag, m) != 0);
@@ -49,5 +51,5 @@ bool sherd_meta_take_fields(struct sherd_bytes_reader *in, struct sherd_meta *m)
                                     left - sherd_bytes_left(&fields) == size);
         last = tag;
     }
-    return last <= SHERD_FIELD_LEFT_OUT;
+    return last <= SHERD_FIELD_GIBS;
 }

@@ -17,24 +17,26 @@ enum sherd_meta_field {
     SHERD_FIELD_FLAGS = 1, /* `u8`: the flags from 256 on */
     SHERD_FIELD_K,         /* `u8` */
     SHERD_FIELD_LEFT_OUT,  /* `u32` */
+    SHERD_FIELD_GIBS,      /* `u16` */
 };
 
 enum {
     SHERD_META_HAS_FIELDS = 0x8000,
-    SHERD_META_FIELDS_BYTES_MAX = 1 + 3 + 3 + 6, /* of those that this release writes */
+    SHERD_META_FIELDS_BYTES_MAX = 1 + 3 + 3 + 6 + 4, /* of those that this release writes */
     SHERD_META_EXTENSION_BYTES_MAX =
         sizeof(uint16_t) + sizeof(uint64_t) + SHERD_META_FIELDS_BYTES_MAX,
 };
 
 static inline bool sherd_meta_has_fields(const struct sherd_meta *m)
 {
-    return (m->flags >> 8 | m->k | m->left_out) != 0;
+    return (m->flags >> 8 | m->k | m->left_out | m->gibs) != 0;
 }
 
 static inline size_t sherd_meta_fields_size(const struct sherd_meta *m)
 {
     if (!sherd_meta_has_fields(m)) return 0;
-    return 1U + (m->flags >> 8 != 0 ? 3U : 0) + (m->k != 0 ? 3U : 0) + (m->left_out != 0 ? 6U : 0);
+    return 1U + (m->flags >> 8 != 0 ? 3U : 0) + (m->k != 0 ? 3U : 0) + (m->left_out != 0 ? 6U : 0) +
+           (m->gibs != 0 ? 4U : 0);
 }
 
 /* Writes the fields, of which there must be some, and returns their end. */
@@ -84,7 +86,7 @@ static inline uint8_t *sherd_meta_put_extension(uint8_t *at, const struct sherd_
 static inline bool sherd_meta_take_extension(struct sherd_bytes_reader *in, bool is_extended,
                                              struct sherd_meta *m)
 {
-    m->attributes_size = 0;
+    m->attributes_size = m->gibs = 0;
     m->uploader = m->left_out = m->k = 0;
     if (!is_extended) return true;
 

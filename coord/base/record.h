@@ -38,7 +38,19 @@ struct sherd_meta {
     uint16_t attributes_size;
     uint16_t flags; /* enum sherd_meta_flags */
     uint8_t k;      /* its data shards, if it is dense: they are fewer than its namespace's; or 0 */
+    uint16_t gibs;  /* of a LARGE value above 1 GiB: what `size` leaves out */
 };
+
+static inline uint64_t sherd_meta_value_size(const struct sherd_meta *m)
+{
+    return m->size + (uint64_t)m->gibs * SHERD_GIB;
+}
+
+static inline void sherd_meta_set_value_size(struct sherd_meta *m, uint64_t size)
+{
+    m->gibs = (uint16_t)(size > SHERD_GIB ? (size - 1) / SHERD_GIB : 0);
+    m->size = (uint32_t)(size - (uint64_t)m->gibs * SHERD_GIB);
+}
 
 /* Its data shards, in a partition whose code has `k`. All slots beyond them have parity. */
 static inline uint8_t sherd_meta_k(const struct sherd_meta *m, uint8_t k)

@@ -194,9 +194,9 @@ static enum sherd_reason refuse(struct sherd_membership *m,
     const struct sherd_namespace *ns = &change->ns, *old = NULL;
 
     if (change->action < SHERD_NAMESPACE_CREATE || change->action > SHERD_NAMESPACE_DROP ||
-        !sherd_namespace_is_name(ns->name) || ns->value_bytes_max > SHERD_LARGE_BYTES_MAX ||
-        ns->compress > 1 || ns->kind > SHERD_CACHE || ns->evict > SHERD_EVICT_FIFO ||
-        ns->shed_parity > 1 || ns->ordered > 1 || ns->search > 1 || ns->quota_bytes > INT64_MAX ||
+        !sherd_namespace_is_name(ns->name) || ns->value_bytes_max > SHERD_GIB || ns->compress > 1 ||
+        ns->kind > SHERD_CACHE || ns->evict > SHERD_EVICT_FIFO || ns->shed_parity > 1 ||
+        ns->ordered > 1 || ns->search > 1 || ns->quota_bytes > INT64_MAX ||
         (change->rules & ~SHERD_RULES_ALL) != 0)
         return SHERD_REASON_BAD;
     if (m->map->version == 0 || m->change.action != 0 || sherd_takeover_is_under_way(m))

@@ -4,6 +4,7 @@
 
 #include "coord/base/assert.h"
 #include "coord/map/decision.h"
+#include "coord/operation/large/chunk.h"
 
 /* One step in progress: everything that the branches share. */
 struct step {
@@ -241,13 +242,15 @@ static bool is_spare(const struct step *s, const struct sherd_entry *e)
 
 /* A large value whose upload is over by this node's clock: its chunks may be gone. Who finishes one
  * that was accepted in time may go on, and so may who gives a new expiry to the value that stands,
- * which is a conditional write that names the uploader (PROTOCOL 8). */
+ * which is a conditional write that names the uploader. So does an upload that has a claim
+ * (PROTOCOL 8). */
 static bool is_given_up(const struct step *s)
 {
     const struct sherd_request *r = s->r;
 
     return (r->meta.flags & SHERD_META_LARGE) != 0 && (r->flags & SHERD_ONE_SHOT) == 0 &&
-           r->meta.uploader == 0 && sherd_clock_wall_ms(r->meta.checksum) <= s->env->wall_ms;
+           r->meta.uploader == 0 &&
+           sherd_clock_wall_ms(sherd_stamp_clock(r->meta.checksum)) <= s->env->wall_ms;
 }
 
 /* What is accepted above an undecided write of a transaction would come after it, while others

@@ -82,8 +82,10 @@ static inline uint8_t *put_meta(uint8_t *at, const struct sherd_meta *m)
 static inline bool is_valid_meta(const struct sherd_meta *m)
 {
     if ((m->flags & ~META_FLAGS_ALL) != 0) return false;
-    if ((m->flags & SHERD_META_LARGE) == 0) return m->size <= SHERD_VALUE_BYTES_MAX;
-    return m->size <= SHERD_LARGE_BYTES_MAX && m->checksum != 0; /* its stamp */
+    if ((m->flags & SHERD_META_LARGE) == 0)
+        return sherd_meta_value_size(m) <= SHERD_VALUE_BYTES_MAX;
+    return m->size <= SHERD_GIB && sherd_meta_value_size(m) <= SHERD_LARGE_BYTES_MAX &&
+           m->checksum != 0; /* its stamp */
 }
 
 static inline struct sherd_meta take_meta(struct sherd_bytes_reader *in)

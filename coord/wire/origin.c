@@ -7,7 +7,7 @@
 
 enum {
     READ_BYTES = 1 + 4,
-    WRITE_BYTES = READ_BYTES + 1 + 1 + BALLOT_BYTES + 6 * 8 + 4,
+    WRITE_BYTES = READ_BYTES + 1 + 1 + BALLOT_BYTES + 8 * 8,
     RESULT_BYTES = 1 + BALLOT_BYTES + 8 + 8 + 1 + 1 + 1,
     SIZES_BYTES = 2 + 4, /* of the attributes and of the value */
     IS_UNCACHED = 1,
@@ -97,7 +97,8 @@ void sherd_origin_request_encode(const struct sherd_origin_request *r, uint8_t *
     at = sherd_bytes_put_u64(at, r->expires_ms);
     at = sherd_bytes_put_u64(at, r->large);
     at = sherd_bytes_put_u64(at, r->uploader);
-    at = sherd_bytes_put_u32(at, r->large_size);
+    at = sherd_bytes_put_u64(at, r->large_size);
+    at = sherd_bytes_put_u64(at, r->before_ms);
     put_content(at, r->attributes, r->value);
 }
 
@@ -115,13 +116,14 @@ static void take_write(struct sherd_bytes_reader *in, struct sherd_origin_reques
     out->expires_ms = sherd_bytes_take_u64(in);
     out->large = sherd_bytes_take_u64(in);
     out->uploader = sherd_bytes_take_u64(in);
-    out->large_size = sherd_bytes_take_u32(in);
+    out->large_size = sherd_bytes_take_u64(in);
+    out->before_ms = sherd_bytes_take_u64(in);
     take_content(in, &out->attributes, &out->value);
     sherd_bytes_require(in, use_expect <= 1);
     if (out->large == 0)
-        sherd_bytes_require(in, out->uploader == 0 && out->large_size == 0);
+        sherd_bytes_require(in, (out->uploader | out->large_size | out->before_ms) == 0);
     else
-        sherd_bytes_require(in, out->uploader != 0 && out->value.size == 0 &&
+        sherd_bytes_require(in, out->uploader != 0 && out->before_ms != 0 && out->value.size == 0 &&
                                     out->large_size > SHERD_VALUE_BYTES_MAX &&
                                     out->large_size <= SHERD_LARGE_BYTES_MAX);
 }

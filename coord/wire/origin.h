@@ -53,6 +53,7 @@ enum sherd_origin_operation {
 };
 
 enum { SHERD_ORIGIN_REFUSAL_BYTES_MAX = 512 };
+enum { SHERD_ORIGIN_BYTES_A_MS = 4096 }; /* the slowest that a large value may go to an origin */
 
 struct sherd_origin_refusal {
     struct sherd_ballot version; /* of the journal entry */
@@ -72,8 +73,8 @@ struct sherd_origin_request {
     uint64_t ttl_ms, expires_ms;
     struct sherd_bytes attributes, value;
     /* Of a SET, CAS or REPLACE whose value the client has uploaded in chunks; else zero. */
-    uint64_t large, uploader;
-    uint32_t large_size;
+    uint64_t large, uploader, large_size;
+    uint64_t before_ms; /* the chunks are protected until then */
 };
 
 struct sherd_origin_result {

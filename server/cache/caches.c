@@ -1,6 +1,7 @@
 #include "server/cache/caches.h"
 
 #include <sherd/ecc.h>
+#include <sys/param.h>
 
 #include "coord/operation/large/chunk.h"
 #include "coord/wire/origin.h"
@@ -106,8 +107,8 @@ struct sherd_candidate sherd_caches_candidate(const struct sherd_caches *caches,
     uint64_t bytes = e->shard.size;
 
     if (ns && (e->meta.flags & SHERD_META_LARGE))
-        bytes += sherd_caches_share_of(caches->partitions, ns, e->meta.size);
-    return (struct sherd_candidate){partition, hash, e->version, (uint32_t)bytes};
+        bytes += sherd_caches_share_of(caches->partitions, ns, sherd_meta_value_size(&e->meta));
+    return (struct sherd_candidate){partition, hash, e->version, (uint32_t)MIN(bytes, UINT32_MAX)};
 }
 
 struct sherd_cached sherd_caches_find(struct sherd_caches *caches,
@@ -127,7 +128,7 @@ struct sherd_cached sherd_caches_find(struct sherd_caches *caches,
         .version = e->version,
         .shard_size = e->shard.size,
         .upload = is_large ? e->meta.checksum : 0,
-        .large_size = is_large ? e->meta.size : 0,
+        .large_size = is_large ? sherd_meta_value_size(&e->meta) : 0,
     };
 }
 
@@ -158,7 +159,8 @@ static void note_replaced(struct sherd_caches *caches, const struct sherd_namesp
         (struct sherd_victim){
             .hash = key->hash,
             .since_ms = caches->clock->now_ms,
-            .bytes = (uint32_t)sherd_caches_share_of(caches->partitions, ns, before.large_size),
+            .bytes = (uint32_t)MIN(sherd_caches_share_of(caches->partitions, ns, before.large_size),
+                                   UINT32_MAX),
             .place = (uint8_t)(ns - caches->partitions->namespaces.list),
             .is_chunks = true,
         });

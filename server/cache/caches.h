@@ -66,7 +66,7 @@ struct sherd_cached {
     struct sherd_ballot version;
     size_t shard_size;
     uint64_t upload;     /* of a large value: its stamp */
-    uint32_t large_size; /* ... and its size */
+    uint64_t large_size; /* ... and its size */
 };
 
 /* A value that is to be evicted. */

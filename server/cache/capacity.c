@@ -181,13 +181,14 @@ static bool may_be_completed(struct sherd_capacity *capacity, const struct sherd
 {
     struct sherd_chunk chunk;
 
-    if (!sherd_chunk_parse(sherd_key_within(r->key), &chunk)) return true;
+    if (!sherd_chunk_parse(sherd_key_within(r->key), &chunk) || chunk.index == SHERD_CHUNK_CLAIM)
+        return true;
     /* Nobody knows how small compressed chunks will be. A cache needs a guess, and takes this one
      * for typical. Its writer has learnt from the probe whether they would fit as they are. */
     if (ns->compress && ns->kind != SHERD_CACHE) return true;
 
     bool is_unsized = ns->kind == SHERD_CACHE && (r->flags & SHERD_UNSIZED);
-    uint64_t each = is_unsized && ns->compress ? r->shard.size * ns->k : SHERD_VALUE_BYTES_MAX;
+    uint64_t each = is_unsized && ns->compress ? r->shard.size * ns->k : SHERD_CHUNK_BYTES;
 
     const struct sherd_store *store = sherd_stores_of(capacity->caches->stores, r->partition);
     const struct sherd_store_capacity *of = sherd_capacity_of_store(capacity, store);

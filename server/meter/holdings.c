@@ -27,7 +27,7 @@ struct sherd_entry_holding sherd_entry_holding_of(struct sherd_ballot ballot,
     return (struct sherd_entry_holding){
         .expires_ms = rounded_expiry(ballot, meta->expires_ms),
         .bytes = (uint32_t)shard_size,
-        .chunk_bytes = has_chunks && meta->expires_ms != 0 ? meta->size / k : 0,
+        .chunk_bytes = has_chunks && meta->expires_ms != 0 ? sherd_meta_value_size(meta) / k : 0,
     };
 }
 
@@ -147,7 +147,7 @@ static void take(struct sherd_holdings *h, const struct sherd_entry_holding *hol
     const struct sherd_entry_holding taken = {
         .expires_ms = holding->expires_ms,
         .bytes = (uint32_t)MIN(holding->bytes, h->sums[at].bytes),
-        .chunk_bytes = (uint32_t)MIN(holding->chunk_bytes, h->sums[at].chunk_bytes),
+        .chunk_bytes = MIN(holding->chunk_bytes, h->sums[at].chunk_bytes),
     };
 
     h->sums[at].bytes -= taken.bytes;

@@ -15,7 +15,7 @@ struct sherd_entry_holding {
     uint32_t bytes;
     /* Of a large value with a TTL: this slot's part of its chunks. They have no TTL of their own
      * and are paid for where they lie, so this counts only towards the future. */
-    uint32_t chunk_bytes;
+    uint64_t chunk_bytes;
 };
 
 /* What the entries of one record add. */

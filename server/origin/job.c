@@ -52,8 +52,10 @@ int sherd_origin_job_new(const struct sherd_request *r, uint64_t cluster,
         free(job);
         return -EBADMSG;
     }
-    job->deadline_us =
-        sherd_clock_now_us() + MIN(job->request.timeout_ms, SHERD_WITHIN_MS_MAX) * UINT64_C(1000);
+
+    uint64_t most_ms = MAX(job->request.large_size / SHERD_ORIGIN_BYTES_A_MS, SHERD_WITHIN_MS_MAX);
+
+    job->deadline_us = sherd_clock_now_us() + MIN(job->request.timeout_ms, most_ms) * 1000;
     *out = job;
     return 0;
 }

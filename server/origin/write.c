@@ -45,7 +45,8 @@ static struct sherd_op op_of(const struct sherd_origin_request *r)
               : r->kind == SHERD_OP_CAS ? SHERD_OP_JOIN_CAS
                                         : SHERD_OP_JOIN_REPLACE;
     op.large = r->large;
-    op.number = r->large_size;
+    op.number = (int64_t)r->large_size;
+    op.internal_before_ms = r->before_ms;
     op.delta = (int64_t)r->uploader;
     return op;
 }
@@ -165,7 +166,8 @@ static bool store_in_cache(struct write *x)
         .attributes = x->made.attributes,
         .expires_ms = x->made.expires_ms != 0 ? x->made.expires_ms : UINT64_MAX,
         .large = chunks->stamp,
-        .number = chunks->size,
+        .number = (int64_t)chunks->size,
+        .internal_before_ms = x->op.internal_before_ms,
         .delta = (int64_t)chunks->uploader,
     };
 

@@ -16,6 +16,7 @@
 #include "server/recovery/census.h"
 #include "server/recovery/compare.h"
 #include "server/recovery/heartbeat.h"
+#include "server/recovery/large/claims.h"
 #include "server/recovery/move/copier.h"
 #include "server/recovery/recovery.h"
 #include "server/recovery/standing/confirmation.h"
@@ -53,6 +54,7 @@ struct sherd_background {
     bool has_changed; /* the map or the own slots, since the last turn of `recovery` */
     struct sherd_recovery *recovery;
     struct sherd_sweep *sweep;
+    struct sherd_claims claims; /* has the client, whose engine is that of `turn` */
     struct sherd_compare compare;
     struct sherd_copier copier;
     struct sherd_census census;
@@ -220,6 +222,7 @@ static uint32_t run_turn(struct sherd_background *b)
         wait_ms = sherd_recovery_turn(b->recovery, &b->sealed, b->has_changed, t);
         b->has_changed = false;
         sweep_ms = sherd_sweep_turn(b->sweep, &b->sealed, t);
+        sherd_claims_turn(&b->claims, t);
         sherd_compare_turn(&b->compare, &b->sealed, t);
         copy_ms = sherd_copier_turn(&b->copier, &b->sealed, t);
         if (sherd_offer_turn(&b->offer, &b->sealed, t)) wait_ms = 0;
@@ -283,7 +286,11 @@ static int open_engine(struct sherd_background *b, void *zmq_context, uint64_t s
     if (!b->seeds) return -ENOMEM;
     config.seeds = b->seeds;
     config.seed_count = fill_seeds(b);
-    return sherd_engine_open(&config, &b->turn.engine);
+
+    int rc = sherd_client_open(&config, &b->claims.client);
+
+    if (rc == 0) b->turn.engine = sherd_client_engine(b->claims.client);
+    return rc;
 }
 
 /* A memory from before this process has a map already, and missed what came meanwhile. */
@@ -348,7 +355,8 @@ void sherd_background_stop(struct sherd_background *b)
     sherd_copier_fini(&b->copier);
     sherd_offer_fini(&b->offer);
     sherd_recovery_free(b->recovery);
-    if (b->turn.engine) sherd_engine_close(b->turn.engine);
+    sherd_claims_fini(&b->claims);
+    sherd_close(b->claims.client);
     sherd_jobs_fini(&b->jobs);
     sherd_sweep_free(b->sweep);
     sherd_sealed_fini(&b->sealed);

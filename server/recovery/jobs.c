@@ -180,10 +180,10 @@ int sherd_jobs_finish(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct s
     return is_finishing(jobs, key) ? -EALREADY : queue(jobs, &op, value_size, done, context);
 }
 
-int sherd_jobs_shut(struct sherd_jobs *jobs, struct sherd_bytes key, uint64_t stamp,
+int sherd_jobs_shut(struct sherd_jobs *jobs, struct sherd_bytes key, uint64_t clock,
                     uint32_t value_size, sherd_job_done *done, void *context)
 {
-    const struct sherd_op op = {.kind = SHERD_OP_SHUT, .key = key, .large = stamp};
+    const struct sherd_op op = {.kind = SHERD_OP_SHUT, .key = key, .large = clock};
 
     return queue(jobs, &op, value_size, done, context);
 }

@@ -60,8 +60,8 @@ int sherd_jobs_finish(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct s
                       uint32_t value_size, uint32_t timeout_ms, sherd_job_done *done,
                       void *context);
 
-/* Likewise, the SHUT of the upload with this stamp. */
-int sherd_jobs_shut(struct sherd_jobs *jobs, struct sherd_bytes key, uint64_t stamp,
+/* Likewise, a SHUT of all ballots below this clock. */
+int sherd_jobs_shut(struct sherd_jobs *jobs, struct sherd_bytes key, uint64_t clock,
                     uint32_t value_size, sherd_job_done *done, void *context);
 
 /* Likewise, EVICT or SHED, if the value is still of this entry's version. */

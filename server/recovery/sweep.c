@@ -8,8 +8,8 @@
 #include "client/engine/maps.h"
 #include "coord/map/decision.h"
 #include "coord/wire/wire.h"
-#include "server/recovery/chunks.h"
 #include "server/recovery/decisions.h"
+#include "server/recovery/large/leftovers.h"
 #include "server/recovery/large/reclaim.h"
 
 enum {

@@ -100,7 +100,8 @@ static bool is_chunk_due(const struct sherd_scan *scan, const struct sherd_scan_
         return cursor->all_chunks;
 
     /* By then no node accepts the entry any more, whose clock is within the bound. */
-    uint64_t ended_ms = sherd_clock_wall_ms(chunk.stamp) + SHERD_CLOCK_AHEAD_MAX_MS;
+    uint64_t ended_ms =
+        sherd_clock_wall_ms(sherd_stamp_clock(chunk.stamp)) + SHERD_CLOCK_AHEAD_MAX_MS;
     if (scan->clock->wall_ms < ended_ms) return false;
     return cursor->all_chunks || scan->clock->wall_ms - ended_ms < CHUNKS_NEW_MS ||
            ended_ms >= cursor->previous_ms;

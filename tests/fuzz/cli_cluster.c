@@ -175,6 +175,8 @@ void sherd_get_seek(struct sherd_download *d, uint64_t at)
     (void)at;
 }
 
+void sherd_get_expect(struct sherd_download *d, uint64_t) { SHERD_ASSERT(d != NULL); }
+
 int sherd_get_take(struct sherd_download *d, struct sherd_value *part, enum sherd_outcome *outcome)
 {
     SHERD_ASSERT(d != NULL);

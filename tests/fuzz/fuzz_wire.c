@@ -24,9 +24,9 @@ enum {
 
 static bool is_size(const struct sherd_meta *m)
 {
-    uint32_t max = m->flags & SHERD_META_LARGE ? SHERD_LARGE_BYTES_MAX : SHERD_VALUE_BYTES_MAX;
+    uint64_t max = m->flags & SHERD_META_LARGE ? SHERD_LARGE_BYTES_MAX : SHERD_VALUE_BYTES_MAX;
 
-    return m->size <= max && m->attributes_size <= SHERD_ATTRIBUTES_BYTES_MAX;
+    return sherd_meta_value_size(m) <= max && m->attributes_size <= SHERD_ATTRIBUTES_BYTES_MAX;
 }
 
 static void check_usage(struct sherd_bytes body)

@@ -4,7 +4,9 @@ sherd_sources(simulation_sources simulation simulation/actors simulation/faults 
 add_executable(test_simulation ${simulation_sources}
   ${PROJECT_SOURCE_DIR}/client/value/compute.c ${PROJECT_SOURCE_DIR}/client/base/log.c
   ${PROJECT_SOURCE_DIR}/client/value/attributes.c ${PROJECT_SOURCE_DIR}/client/value/value.c
-  ${PROJECT_SOURCE_DIR}/server/recovery/chunks.c ${PROJECT_SOURCE_DIR}/server/recovery/jobs.c
+  ${PROJECT_SOURCE_DIR}/server/recovery/jobs.c
+  ${PROJECT_SOURCE_DIR}/server/recovery/large/disposal.c
+  ${PROJECT_SOURCE_DIR}/server/recovery/large/leftovers.c
   ${PROJECT_SOURCE_DIR}/server/recovery/large/reclaim.c
   ${PROJECT_SOURCE_DIR}/server/service/sessions.c)
 target_include_directories(test_simulation PRIVATE

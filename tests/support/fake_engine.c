@@ -125,6 +125,8 @@ bool sherd_engine_clock_offset(const struct sherd_engine *e, int64_t *out)
     return true;
 }
 
+uint64_t sherd_engine_time_ms(const struct sherd_engine *e) { return e->time_ms; }
+
 /* listing.h */
 
 struct sherd_listing {

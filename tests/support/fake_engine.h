@@ -30,6 +30,7 @@ struct sherd_engine {
     int connect_error;
     uint64_t life, sought; /* at every endpoint; what was looked for last */
     int64_t clock_offset_ms;
+    uint64_t time_ms;
     unsigned taken; /* maps taken over */
     size_t call_count, op_count;
     struct fake_call calls[FAKE_CALLS_MAX];

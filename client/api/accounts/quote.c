@@ -1,5 +1,6 @@
 /* quote.c - what a value would cost. */
 #include <errno.h>
+#include <sherd/blob.h>
 #include <stdckdint.h>
 #include <stdio.h>
 
@@ -43,7 +44,7 @@ static int resolve(struct sherd_client *c, const struct sherd_quote_spec *spec, 
 /* A large value takes one write for each chunk, and one for the entry that names them. */
 static uint64_t writes_of(uint64_t size)
 {
-    return size <= SHERD_VALUE_MAX ? 1 : (size + SHERD_VALUE_MAX - 1) / SHERD_VALUE_MAX + 1;
+    return size <= SHERD_VALUE_MAX ? 1 : (size + SHERD_PIECE_BYTES - 1) / SHERD_PIECE_BYTES + 1;
 }
 
 static int describe(const struct value *value, const struct sherd_tariff *tariff,
@@ -79,7 +80,7 @@ int sherd_cost_quote(struct sherd_client *c, const struct sherd_quote_spec *spec
     struct value value = {0};
     struct sherd_tariff tariff = {0};
 
-    if (spec->size > SHERD_LARGE_MAX) return sherd_account_refuse(out, "a value has at most 1 GiB");
+    if (spec->size > SHERD_LARGE_MAX) return sherd_account_refuse(out, "a value has at most 1 TiB");
     if (spec->ttl_ms > INT64_MAX && spec->ttl_ms != UINT64_MAX)
         return sherd_account_refuse(out, "the TTL is too long");
 

@@ -1,5 +1,6 @@
 #include "client/api/accounts/tariff.h"
 
+#include <sherd/blob.h>
 #include <sherd/ecc.h>
 #include <stdlib.h>
 
@@ -34,9 +35,12 @@ int sherd_tariff_read(struct sherd_client *c, const char *tenant, const char *ns
 /* Each chunk of a large value is coded by itself. */
 uint64_t sherd_tariff_shard_bytes(uint64_t size, unsigned k, unsigned m)
 {
-    uint64_t of_chunks = size / SHERD_VALUE_MAX * sherd_ecc_shard_size(k, SHERD_VALUE_MAX);
+    if (size <= SHERD_VALUE_MAX) return sherd_ecc_shard_size(k, size) * (k + m);
 
-    return (of_chunks + sherd_ecc_shard_size(k, size % SHERD_VALUE_MAX)) * (k + m);
+    uint64_t of_full = sherd_ecc_shard_size(k, sherd_piece_stored_size(SHERD_PIECE_BYTES));
+    uint64_t of_last = sherd_ecc_shard_size(k, sherd_piece_stored_size(size % SHERD_PIECE_BYTES));
+
+    return (size / SHERD_PIECE_BYTES * of_full + of_last) * (k + m);
 }
 
 long long sherd_tariff_storage(const struct sherd_tariff *tariff, uint64_t shard_bytes,

@@ -13,7 +13,7 @@
 enum {
     HEADS = 64,
     LOOKS = 256,
-    CLAIM_MS = 60000, /* the head is deleted long before a gateway acts on its claim */
+    CLAIM_MS = 60000, /* the head is deleted long before a server acts on its claim */
 };
 
 struct object {
@@ -125,8 +125,8 @@ static bool is_unchanged(struct search *s, const struct sherd_op *read)
 static bool delete_object(struct search *s, const struct object *object, struct sherd_bytes key,
                           const struct sherd_op *read)
 {
-    const struct s3_claim claim = {
-        .deadline_ms = sherd_now_ms(s->client) + CLAIM_MS, .bucket = s->bucket->id, .key = key};
+    const struct s3_claim claim =
+        s3_claim_of_head(&object->head, s->bucket->id, key, sherd_now_ms(s->client) + CLAIM_MS);
     uint8_t value[S3_CLAIM_BYTES_MAX];
     struct s3_key claim_key;
     struct sherd_op set =

@@ -12,6 +12,10 @@
 
 static const uint8_t magic[] = {'S', 'H', 'E', 'R', 'D', 'B', 'A', 'K'};
 
+#define SIZE_IN_DATA                                                             \
+    UINT32_MAX /* in place of the size of a value that has as many bytes or more \
+                */
+
 enum {
     VERSION = 2,
     HEADER_BYTES = sizeof(magic) + 4,
@@ -70,6 +74,11 @@ int sherd_archive_write(struct sherd_archive_writer *w, const struct sherd_archi
 {
     uint8_t rules[RULES_BYTES_MAX];
     struct sherd_bytes data = record->rules ? encode_rules(record->rules, rules) : record->data;
+
+    if (record->size >= SIZE_IN_DATA)
+        data =
+            (struct sherd_bytes){rules, (size_t)(sherd_bytes_put_u64(rules, record->size) - rules)};
+
     int rc = reserve(w, HEADER_BYTES + HEAD_BYTES + record->key.size + record->attributes.size +
                             data.size + CRC_BYTES);
 
@@ -84,7 +93,8 @@ int sherd_archive_write(struct sherd_archive_writer *w, const struct sherd_archi
 
     uint8_t *at = sherd_bytes_put_u16(sherd_bytes_put_u8(start, (uint8_t)record->kind), record->ns);
 
-    at = sherd_bytes_put_u64(sherd_bytes_put_u32(at, record->size), record->ms);
+    at = sherd_bytes_put_u64(sherd_bytes_put_u32(at, (uint32_t)MIN(record->size, SIZE_IN_DATA)),
+                             record->ms);
     at = sherd_bytes_put_u16(at, (uint16_t)record->key.size);
     at = sherd_bytes_put_u16(at, (uint16_t)record->attributes.size);
     at = sherd_bytes_put_u32(at, (uint32_t)data.size);
@@ -219,7 +229,7 @@ static bool take_namespace(struct sherd_archive_reader *r, struct sherd_archive_
     return true;
 }
 
-static bool take_key(struct sherd_archive_reader *r, const struct sherd_archive_record *record)
+static bool take_key(struct sherd_archive_reader *r, struct sherd_archive_record *record)
 {
     bool is_large = record->size > SHERD_VALUE_MAX;
 
@@ -228,6 +238,13 @@ static bool take_key(struct sherd_archive_reader *r, const struct sherd_archive_
     if (!sherd_client_is_any_key(record->key)) return false;
     if (is_large && sherd_key_is_reserved(record->key)) return false;
     if (record->kind != SHERD_ARCHIVE_VALUE) return true;
+    if (record->size == SIZE_IN_DATA) {
+        struct sherd_bytes_reader in = sherd_bytes_read(record->data);
+
+        record->size = sherd_bytes_take_u64(&in);
+        record->data = sherd_bytes_take(&in, sherd_bytes_left(&in));
+        if (record->size < SIZE_IN_DATA) return false;
+    }
     if (is_large) r->missing = record->size;
     return record->size <= SHERD_LARGE_MAX && record->data.size == (is_large ? 0 : record->size);
 }
@@ -249,7 +266,7 @@ static bool take_record(struct sherd_archive_reader *r, struct sherd_archive_rec
     case SHERD_ARCHIVE_LOST: return r->begins > 0 && take_key(r, record);
     case SHERD_ARCHIVE_PART:
         if (record->data.size > r->missing) return false;
-        r->missing -= (uint32_t)record->data.size;
+        r->missing -= record->data.size;
         return true;
     case SHERD_ARCHIVE_CANCEL: r->missing = 0; return true;
     case SHERD_ARCHIVE_CHANGES: r->is_in_changes = true; return r->begins > 0;

@@ -35,7 +35,7 @@ enum { SHERD_ARCHIVE_ONLY_RULES = 1 }; /* the `size` of a NAMESPACE whose keys a
 struct sherd_archive_record {
     enum sherd_archive_kind kind;
     uint16_t ns;            /* the place of the namespace in the archive */
-    uint32_t size;          /* of the whole value */
+    uint64_t size;          /* of the whole value */
     uint64_t ms;            /* VALUE: its expiry, or 0; END: the instant */
     struct sherd_bytes key; /* within the namespace, so a reserved one has its mark */
     struct sherd_bytes attributes, data;
@@ -64,7 +64,7 @@ struct sherd_archive_reader {
     uint32_t format;
     unsigned begins; /* BEGIN records so far */
     bool is_in_changes;
-    uint32_t missing; /* bytes of the large value that is under way */
+    uint64_t missing; /* bytes of the large value that is under way */
     uint16_t ns_count;
     struct sherd_ns namespaces[SHERD_NS_MAX];
     bool has_only_rules[SHERD_NS_MAX];

@@ -44,7 +44,7 @@ static int write_key(struct sherd_dumper *d, enum sherd_archive_kind kind,
 
     if (kind == SHERD_ARCHIVE_DELETE && !d->ledger->is_in_changes) return 0;
     if (kind == SHERD_ARCHIVE_VALUE) {
-        record.size = (uint32_t)(read->large != 0 ? read->size : read->result.size);
+        record.size = read->large != 0 ? read->size : read->result.size;
         record.ms = read->result.expires_ms;
         record.attributes = read->result.attributes;
         record.data = (struct sherd_bytes){read->result.data, read->result.size};

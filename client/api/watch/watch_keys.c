@@ -229,7 +229,7 @@ int sherd_watch_keys_judge(struct sherd_watch_keys *keys, struct sherd_watched *
     if (verdict == SHERD_FEED_NEXT) {
         const struct sherd_watch_state state = {
             .mark = {change.ballot, change.version},
-            .size = change.meta.size,
+            .size = sherd_meta_value_size(&change.meta),
             .expires_ms = change.meta.expires_ms,
             .flags = (uint8_t)change.meta.flags,
         };

@@ -212,7 +212,7 @@ static int take_listed(struct sherd_watch_resync *r, struct sherd_listed *listed
     state.flags = (uint8_t)choice.seen->meta.flags;
     if (!may_have_value(k) && sherd_meta_is_absent(&choice.seen->meta, wall_ms))
         state.flags |= SHERD_META_TOMBSTONE; /* it may have expired before the watch began */
-    state.size = choice.seen->meta.size;
+    state.size = sherd_meta_value_size(&choice.seen->meta);
     state.expires_ms = choice.seen->meta.expires_ms;
     return take_found(r, k, state);
 }

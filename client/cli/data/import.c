@@ -153,7 +153,7 @@ const struct cli_command cli_import = {
     .summary = "stores files, each under its name",
     .help =
         "The key is the name as given, after the text of --prefix. Folders are walked: symbolic\n"
-        "links, FIFOs and devices in them are skipped, and counted. A file may have up to 1 GiB.\n"
+        "links, FIFOs and devices in them are skipped, and counted. A file may have up to 1 TiB.\n"
         "Failures are reported, the rest goes on; the exit code is that of the first one. --json:\n"
         "one object a line, for each failure, and at the end for the whole.\n\n"
         "  sherd import src --prefix backup/\n"

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sherd/async.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +12,7 @@
 #include "client/cli/bar.h"
 #include "client/cli/data/spool.h"
 
-enum { PART_BYTES = 256 << 10, MIB_SHIFT = 20 };
+enum { PART_BYTES = 256 << 10, MIB_SHIFT = 20, QUIET_MS = 10000 };
 
 int cli_range(const struct cli *cli, struct cli_range *out)
 {
@@ -46,28 +47,33 @@ static int fail_file(const struct cli *cli, const char *what, const char *path)
 
 /* A file on its way. */
 struct storing {
-    FILE *file;
+    int fd;
+    bool is_at_end;
     struct sherd_upload *upload; /* NULL: not begun */
     enum sherd_outcome outcome;
-    uint64_t begun_ms;
     uint64_t done; /* bytes */
     int error;     /* errno of reading; 0: none */
 };
 
+/* Returns what one read brings. After a while without any it returns 0, so that the upload can
+ * renew its claim. */
 static size_t read_part(struct storing *st, void *out, size_t size)
 {
-    size = fread(out, 1, size, st->file);
-    if (ferror(st->file)) st->error = errno;
-    st->done += size;
-    return size;
+    if (poll(&(struct pollfd){.fd = st->fd, .events = POLLIN}, 1, QUIET_MS) == 0) return 0;
+
+    ssize_t got = read(st->fd, out, size);
+
+    if (got < 0 && errno != EINTR && errno != EAGAIN) st->error = errno;
+    st->is_at_end = got == 0 || st->error != 0;
+    st->done += got > 0 ? (size_t)got : 0;
+    return got > 0 ? (size_t)got : 0;
 }
 
-static uint64_t size_of(FILE *file)
+static uint64_t size_of(int fd)
 {
     struct stat status;
 
-    return fstat(fileno(file), &status) == 0 && S_ISREG(status.st_mode) ? (uint64_t)status.st_size
-                                                                        : 0;
+    return fstat(fd, &status) == 0 && S_ISREG(status.st_mode) ? (uint64_t)status.st_size : 0;
 }
 
 /* The time begins when the value is known to have several chunks, or is all there: a small one may
@@ -79,15 +85,15 @@ static int begin_upload(const struct cli *cli, struct cli_session *s, struct she
                                    .key = key,
                                    .ttl_ms = cli_ttl_ms(cli),
                                    .attributes = cli_attributes(cli)};
-    size_t size = SHERD_VALUE_MAX + 1;
-    void *first = malloc(size);
+    size_t size = 0;
+    char *first = malloc(SHERD_VALUE_MAX + 1);
     int rc;
 
     if (first == NULL) return -ENOMEM;
-    size = read_part(st, first, size);
-    st->begun_ms = cli_now_ms();
+    while (size <= SHERD_VALUE_MAX && !st->is_at_end)
+        size += read_part(st, first + size, SHERD_VALUE_MAX + 1 - size);
     rc = sherd_put_open(s->client, &write, (uint32_t)cli->options.timeout_ms, &st->upload);
-    if (rc == 0) sherd_put_expect(st->upload, size_of(st->file));
+    if (rc == 0) sherd_put_expect(st->upload, size_of(st->fd));
     if (rc == 0) rc = sherd_put_write(st->upload, (struct sherd_bytes){first, size}, &st->outcome);
     free(first);
     return rc;
@@ -96,12 +102,12 @@ static int begin_upload(const struct cli *cli, struct cli_session *s, struct she
 static int write_rest(const struct cli *cli, const char *path, struct storing *st)
 {
     static char part[PART_BYTES];
-    uint64_t total = size_of(st->file);
+    uint64_t total = size_of(st->fd);
     struct cli_bar bar;
     int rc = 0;
 
     cli_bar_init(&bar, cli, "storing, MiB", 0);
-    while (rc == 0 && st->outcome == SHERD_OK && !feof(st->file) && st->error == 0) {
+    while (rc == 0 && st->outcome == SHERD_OK && !st->is_at_end) {
         size_t size = read_part(st, part, sizeof(part));
 
         rc = sherd_put_write(st->upload, (struct sherd_bytes){part, size}, &st->outcome);
@@ -125,10 +131,6 @@ static int explain_failure(const struct cli *cli, const struct storing *st,
                            enum sherd_outcome outcome)
 {
     if (st->done <= SHERD_VALUE_MAX) return 0;
-    if (outcome == SHERD_TIMEOUT && cli_now_ms() - st->begun_ms >= SHERD_WITHIN_MS_MAX)
-        return cli_report(cli, outcome, NULL,
-                          "nothing changed: a large value must be written within 6 minutes; if it "
-                          "comes slowly, put it into a file first");
     if (outcome == SHERD_LOST)
         return cli_report(cli, outcome, NULL,
                           "nothing changed: a part of the new value was lost, or belongs to a lost "
@@ -144,19 +146,20 @@ static int fail_too_big(const struct cli *cli, const struct cli_session *s, cons
     return cli_fail(
         cli, CLI_USAGE,
         "%s is larger than the limit of %s, or than its namespace allows; nothing changed", what,
-        is_raft ? "256 KiB of the engine raft" : "1 GiB");
+        is_raft ? "256 KiB of the engine raft" : "1 TiB");
 }
 
 int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_bytes key,
                    const char *path, struct sherd_op *result)
 {
     bool is_stdin = strcmp(path, "-") == 0;
-    struct storing st = {.file = is_stdin ? stdin : fopen(path, "re"), .outcome = SHERD_OK};
+    struct storing st = {.fd = is_stdin ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC),
+                         .outcome = SHERD_OK};
     int code, rc = 0;
 
     *result = (struct sherd_op){.kind = SHERD_OP_SET, .key = key};
-    if (st.file == NULL) return fail_file(cli, "read", path);
-    if (size_of(st.file) > SHERD_LARGE_MAX) st.outcome = SHERD_TOO_BIG; /* before it is read */
+    if (st.fd < 0) return fail_file(cli, "read", path);
+    if (size_of(st.fd) > SHERD_LARGE_MAX) st.outcome = SHERD_TOO_BIG; /* before it is read */
     if (st.outcome == SHERD_OK) rc = begin_upload(cli, s, key, &st);
     code = rc < 0 ? cli_fail_errno(cli, rc) : 0;
     if (code == 0 && st.outcome == SHERD_OK) code = write_rest(cli, path, &st);
@@ -168,7 +171,7 @@ int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_by
     result->size = st.done;
     result->key = key; /* the upload's own goes with it */
     sherd_put_end(st.upload);
-    if (!is_stdin) fclose(st.file);
+    if (!is_stdin) close(st.fd);
     return code;
 }
 
@@ -272,6 +275,7 @@ int cli_fetch_file(const struct cli *cli, struct cli_session *s, struct cli_rang
     else if (range.size > look->size - range.first)
         range.size = look->size - range.first;
     sherd_get_seek(download, range.first);
+    sherd_get_expect(download, range.size);
     if (path != NULL)
         code = read_into(cli, download, range, path, &look->outcome);
     else

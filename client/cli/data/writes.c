@@ -226,9 +226,9 @@ const struct cli_command cli_set = {
     .arguments = "KEY VALUE | KEY --file FILE | KEY -",
     .summary = "stores a value under a key",
     .help =
-        "Keys have 1 to 1024 bytes, values up to 1 GiB (from the command line itself 4 MiB). The\n"
-        "value is there as a whole or not at all; above 4 MiB it must be within 6 minutes, or a\n"
-        "shorter --timeout, from when so much has been read. A write that may or may not have\n"
+        "Keys have 1 to 1024 bytes, values up to 1 TiB (from the command line itself 4 MiB). The\n"
+        "value is there as a whole or not at all; it may take any time, or the --timeout\n"
+        "from when 4 MiB have been read. A write that may or may not have\n"
         "happened is never repeated: the exit code is 4, and reading the key shows which it was.\n"
         "Without --ttl it expires as its namespace says: never, unless --default-ttl was given.\n\n"
         "  sherd set greeting 'Good morning'\n"

@@ -1,7 +1,6 @@
 #include "client/engine/operations/admission.h"
 
 #include "coord/base/prefetch.h"
-#include "coord/operation/large/chunk.h"
 #include "coord/operation/transaction.h"
 
 enum {
@@ -117,13 +116,13 @@ static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sh
     op->deadline_us = sherd_waiting_deadline_us(user);
     op->due_us = op->deadline_us;
     if (op->goal == SHERD_GOAL_SET) set_value(a, run);
-    if (plan.is_join) op->before_clock = sherd_chunk_before(user->large);
+    op->before_clock = user->internal_before_ms << 16;
     op->only_voters = user->kind == SHERD_OP_REPAIR_VOTERS;
     op->is_asked = user->kind == SHERD_OP_SETTLE;
     op->is_unsized = user->kind == SHERD_OP_SET_UNSIZED;
     op->gives_way = user->kind == SHERD_OP_TXN_END;
     if (user->kind == SHERD_OP_SHUT || user->kind == SHERD_OP_TXN_END)
-        op->shut_clock = sherd_chunk_before(user->large);
+        op->shut_clock = user->large & ~(uint64_t)UINT16_MAX;
     if (user->kind == SHERD_OP_CAS || user->kind == SHERD_OP_JOIN_CAS ||
         user->kind == SHERD_OP_SHED || user->kind == SHERD_OP_EVICT ||
         (user->kind == SHERD_OP_REMOVE && user->use_expect))

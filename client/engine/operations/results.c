@@ -94,7 +94,7 @@ static enum sherd_outcome fill_found(struct sherd_run *run, struct sherd_op *op)
     op->degraded = (sherd_partition_code_slots(p) & ~(p->voters & run->reachable)) != 0;
     op->result.version = sherd_version_of(run->op.version);
     op->result.expires_ms = run->op.found.expires_ms;
-    op->size = run->op.found.size;
+    op->size = sherd_meta_value_size(&run->op.found);
     if ((run->op.found.flags & SHERD_META_LARGE) == 0) return SHERD_OK;
     op->large = run->op.found.checksum;
     op->uploader = sherd_meta_uploader(&run->op.found, run->op.version);
@@ -162,7 +162,7 @@ static void fill_written(struct sherd_run *run, const struct sherd_interim *inte
 {
     op->result.version = sherd_version_of(run->op.version);
     op->result.expires_ms = run->op.meta.expires_ms;
-    op->size = run->op.meta.size;
+    op->size = sherd_meta_value_size(&run->op.meta);
     op->shards_total = sherd_partition_slots(run->op.partition);
     op->shards_held =
         MIN(sherd_slots_count(run->op.held), op->shards_total); /* a stand-in's is extra */

@@ -205,8 +205,9 @@ static struct sherd_current current_of(const struct sherd_run *run)
     current.bytes = sherd_coded_value(&op->found, run->decoded.value);
     current.attributes = sherd_coded_attributes(&op->found, run->decoded.value);
     if (op->found.flags & SHERD_META_LARGE)
-        current.chunks = (struct sherd_chunks_name){
-            op->found.checksum, sherd_meta_uploader(&op->found, op->version), op->found.size};
+        current.chunks = (struct sherd_chunks_name){op->found.checksum,
+                                                    sherd_meta_uploader(&op->found, op->version),
+                                                    sherd_meta_value_size(&op->found)};
     return current;
 }
 

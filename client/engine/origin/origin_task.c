@@ -166,7 +166,8 @@ static void describe_chunks(struct origin_task *t)
     if (op->kind == SHERD_OP_JOIN_CAS) t->request.kind = SHERD_OP_CAS;
     if (op->kind == SHERD_OP_JOIN_REPLACE) t->request.kind = SHERD_OP_REPLACE;
     t->request.large = op->large;
-    t->request.large_size = (uint32_t)op->number;
+    t->request.large_size = (uint64_t)op->number;
+    t->request.before_ms = op->internal_before_ms;
     t->request.uploader = admission->timekeeper->client;
 }
 

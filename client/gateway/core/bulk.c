@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 #include <sherd/async.h>
+#include <sherd/blob.h>
 #include <stdlib.h>
 
 #include "client/base/log.h"
@@ -79,4 +80,50 @@ void gateway_bulk_send(struct gateway_loop *home, struct gateway_bulk_job *job)
     job->errand.run = begin_job;
     gateway_errand_leave(&job->errand, home);
     gateway_loop_post(bulk->helpers[bulk->turn++ % bulk->count].loop, &job->errand);
+}
+
+/* ---- the pieces of the library's writers and readers ---- */
+
+struct trip {
+    struct gateway_bulk_job job;
+    struct sherd_piece_job *piece;
+};
+
+static void run_piece(struct gateway_errand *errand, struct sherd_client *client)
+{
+    const struct trip *trip = errand->context;
+
+    trip->piece->run(trip->piece, client);
+}
+
+static void leave(void *trip) { gateway_errand_return(&((struct trip *)trip)->job.errand); }
+
+static void on_return(struct gateway_errand *errand)
+{
+    struct trip *trip = errand->context;
+    struct sherd_piece_job *piece = trip->piece;
+
+    free(trip);
+    piece->done(piece);
+}
+
+static bool carry(void *home, struct sherd_piece_job *piece)
+{
+    struct trip *trip = malloc(sizeof(*trip));
+
+    if (!trip) return false;
+    *trip = (struct trip){
+        .job = {.errand = {.done = on_return, .context = trip}, .run = run_piece, .ns = piece->ns},
+        .piece = piece
+    };
+    piece->leave = leave;
+    piece->trip = trip;
+    gateway_bulk_send(home, &trip->job);
+    return true;
+}
+
+void gateway_bulk_attach(struct gateway_loop *home)
+{
+    if (gateway_loop_gateway(home)->bulk)
+        sherd_blob_set_carrier(gateway_loop_client(home), carry, home);
 }

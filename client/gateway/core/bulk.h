@@ -13,6 +13,9 @@ struct gateway_bulk *gateway_bulk_start(struct gateway *gateway, unsigned thread
 /* No job may be out. Null is allowed. */
 void gateway_bulk_stop(struct gateway_bulk *bulk);
 
+/* From now on they move the pieces of all blobs of this loop's client, if the gateway has them. */
+void gateway_bulk_attach(struct gateway_loop *home);
+
 /* Work in one namespace. The owner sets the first group of members, and the errand's `done` and
  * `context`. `run` is called in a bulk thread, and leads to gateway_errand_return(). */
 struct gateway_bulk_job {

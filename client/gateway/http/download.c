@@ -15,8 +15,6 @@ struct download {
     uint64_t size, first, length; /* of the value, and the range that is sent */
     bool is_partial, has_failed;
     struct sherd_download *large;
-    struct sherd_value part;
-    size_t part_sent;
 };
 
 static void on_part(void *context, enum sherd_outcome outcome);
@@ -25,10 +23,7 @@ static int fetch_part(struct http_request *r)
 {
     struct download *d = r->state;
 
-    sherd_value_fini(&d->part);
-    d->part = (struct sherd_value){0};
-    d->part_sent = 0;
-    return sherd_get_submit(d->large, &d->part, on_part, r);
+    return sherd_get_submit(d->large, nullptr, on_part, r);
 }
 
 /* An error closes the connection short of Content-Length, which tells the client. */
@@ -36,19 +31,15 @@ static ssize_t read_body(void *context, uint64_t position, char *out, size_t cap
 {
     struct http_request *r = context;
     struct download *d = r->state;
-    size_t size = MIN(MIN(capacity, d->length - position), d->part.size - d->part_sent);
 
     if (r->web.is_waiting) return 0;
     if (d->has_failed || !d->large || !http_pass_is_valid(r->server->gateway, &r->pass))
         return MHD_CONTENT_READER_END_WITH_ERROR;
-    if (size == 0) {
-        if (fetch_part(r) < 0) return MHD_CONTENT_READER_END_WITH_ERROR;
-        http_request_wait(r);
-        return 0;
-    }
-    sherd_get_renew(d->large); /* a slow client may take minutes for one part */
-    memcpy(out, (const char *)d->part.data + d->part_sent, size);
-    d->part_sent += size;
+
+    size_t size = sherd_get_copy(d->large, out, MIN(capacity, d->length - position));
+
+    if (size == 0 && fetch_part(r) < 0) return MHD_CONTENT_READER_END_WITH_ERROR;
+    if (size == 0) http_request_wait(r);
     return (ssize_t)size;
 }
 
@@ -89,7 +80,7 @@ static void on_part(void *context, enum sherd_outcome outcome)
     struct http_request *r = context;
     struct download *d = r->state;
 
-    d->has_failed = outcome != SHERD_OK || d->part.size == 0;
+    d->has_failed = outcome != SHERD_OK;
     if (r->web.status != 0)
         http_request_resume(r);
     else if (outcome != SHERD_OK)
@@ -123,6 +114,7 @@ static void open_large(struct http_request *r)
     int rc = sherd_get_open(r->server->client, &d->read, &d->large);
     if (rc == 0) {
         sherd_get_seek(d->large, d->first);
+        sherd_get_expect(d->large, d->length);
         rc = fetch_part(r);
     }
     http_request_await(r, rc);
@@ -178,7 +170,6 @@ static void fini(struct http_request *r)
     struct download *d = r->state;
 
     sherd_get_end(d->large);
-    sherd_value_fini(&d->part);
     sherd_value_fini(&d->read.result);
 }
 

@@ -171,7 +171,7 @@ static void fini(struct web_request *web)
 static const struct web_service service = {
     .request_size = sizeof(struct s3_exchange),
     .connection_bytes = 128 << 10, /* libmicrohttpd zeroes all of it after each request */
-    .body_max = 2 * S3_OBJECT_MAX,
+    .body_max = 2 * SHERD_LARGE_MAX,
     .route = route,
     .login_of = login_of,
     .begin = begin,

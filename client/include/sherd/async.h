@@ -139,9 +139,13 @@ SHERD_API void sherd_put_abandon(struct sherd_upload *u);
 SHERD_API int sherd_get_open(struct sherd_client *c, const struct sherd_op *read,
                              struct sherd_download **out);
 
-/* As sherd_get_take(). *part is filled before `done` is called. */
+/* As sherd_get_take(). *part is filled before `done` is called. If `part` is NULL, the bytes are
+ * left for sherd_get_copy(). */
 SHERD_API int sherd_get_submit(struct sherd_download *d, struct sherd_value *part,
                                sherd_done_fn *done, void *context);
+
+/* Copies up to `size` of the next bytes that have already arrived, and returns their number. */
+SHERD_API size_t sherd_get_copy(struct sherd_download *d, void *buffer, size_t size);
 
 #ifdef __cplusplus
 }

@@ -39,7 +39,7 @@ extern "C" {
 
 #define SHERD_KEY_MAX   1024 /* bytes; the first one is not zero */
 #define SHERD_VALUE_MAX (4u << 20)
-#define SHERD_LARGE_MAX (1u << 30)
+#define SHERD_LARGE_MAX (UINT64_C(1) << 40)
 
 #define SHERD_ATTRIBUTES_MAX 8192 /* bytes; see sherd/attributes.h */
 
@@ -218,6 +218,7 @@ struct sherd_op {
                                           waits may not be called: -EDEADLK, nothing was done */
     void *context;                     /* the caller's */
     void *internal_shards;             /* the library's; leave it NULL */
+    uint64_t internal_before_ms;       /* the library's; leave it 0 */
 
     /* Results, valid in `done` and after. */
     enum sherd_outcome outcome;
@@ -293,11 +294,12 @@ SHERD_API void sherd_value_fini(struct sherd_value *v);
 struct sherd_upload;
 struct sherd_download;
 
-enum { SHERD_WITHIN_MS_MAX = 6 * 60 * 1000 };
+enum { SHERD_WITHIN_MS_MAX = 6 * 60 * 1000 }; /* of a transaction, or of a request to an origin */
 
-/* Begins to write the value of `key`, which is copied. It must be committed within `within_ms` (0,
- * and at most: SHERD_WITHIN_MS_MAX); what is left of an upload that was not, the servers take away
- * some three minutes after that. It never waits. 0, -EINVAL (as sherd_submit), -ENOMEM. */
+/* Begins to write the value of `key`, which is copied. It must be committed within `within_ms`, or
+ * at any time if that is 0. Once it has chunks, it ends with TIMEOUT after a pause of more than
+ * five minutes between two calls. The servers take away what is left of such an upload. It never
+ * waits. 0, -EINVAL (as sherd_submit), -ENOMEM. */
 SHERD_API int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, uint64_t ttl_ms,
                               uint32_t within_ms, struct sherd_upload **out);
 
@@ -306,10 +308,10 @@ SHERD_API int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, ui
  * an eighth of a cache must find free space. The size need not be exact. */
 SHERD_API void sherd_put_expect(struct sherd_upload *u, uint64_t size);
 
-/* Adds bytes, which are copied; waits while enough is on the way. An outcome other than OK, or a
- * negative errno, is the end of the upload: nothing changed. So is -EDEADLK. After
- * sherd_put_commit(): -EINVAL, which ends nothing. An upload that fails takes up to 4 s more to
- * delete what it has sent. */
+/* Adds bytes, which are copied, or none to end a pause; waits while enough is on the way. An
+ * outcome other than OK, or a negative errno, is the end of the upload: nothing changed. So is
+ * -EDEADLK. After sherd_put_commit(): -EINVAL, which ends nothing. An upload that fails takes up to
+ * 4 s more to delete what it has sent. */
 SHERD_API int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more,
                               enum sherd_outcome *outcome);
 
@@ -340,6 +342,10 @@ SHERD_API void sherd_get_renew(struct sherd_download *d);
 /* The next read begins at this byte; beyond the end there is nothing to read. */
 SHERD_API void sherd_get_seek(struct sherd_download *d, uint64_t at);
 
+/* Says that `size` bytes will be read from the position on, so that they and no others are fetched
+ * ahead. Without this, the download fetches ever more while it is read in order. */
+SHERD_API void sherd_get_expect(struct sherd_download *d, uint64_t size);
+
 /* Reads up to `size` bytes, at least one unless the end has come: then *got is 0. Outcomes:
  * CONFLICT: the value was replaced or deleted meanwhile, the lease has lapsed, and the rest of it
  * is gone; NOT_FOUND: it was in a cache, and is evicted or deleted; LOST, and others as of a get.
@@ -347,9 +353,9 @@ SHERD_API void sherd_get_seek(struct sherd_download *d, uint64_t at);
 SHERD_API int sherd_get_read(struct sherd_download *d, void *buffer, size_t size, size_t *got,
                              enum sherd_outcome *outcome);
 
-/* The same, but *part gets the next bytes, up to 4 MiB; whole chunks of a large value are not
- * copied. It is the caller's, for sherd_value_fini() in any thread; its size is 0 at the end, and
- * when there is nothing because of the outcome or an error. */
+/* The same, but *part gets the next bytes, up to 4 MiB. It is the caller's, for sherd_value_fini()
+ * in any thread; its size is 0 at the end, and when there is nothing because of the outcome or an
+ * error. */
 SHERD_API int sherd_get_take(struct sherd_download *d, struct sherd_value *part,
                              enum sherd_outcome *outcome);
 
@@ -631,7 +637,7 @@ struct sherd_ns {
     bool compress;             /* by LZ4, what gets an eighth smaller or more by that */
     bool shed_parity; /* of a cache: parity shards of values go, the coldest first, before any value
                        */
-    uint32_t value_max;        /* largest value, in bytes; 0: SHERD_LARGE_MAX */
+    uint32_t value_max;        /* largest value, in bytes, up to 1 GiB; 0: SHERD_LARGE_MAX */
     uint64_t ttl_ms;           /* of what is written without one; 0: default_ttl counts */
     uint16_t partitions, lost; /* only told, by sherd_ns_list(); how many of them are lost */
     enum sherd_ns_tier tier;   /* stays as it is */

@@ -5,8 +5,9 @@
 static struct sherd_upload_name upload_of(const struct sherd_entry *e)
 {
     if ((e->meta.flags & SHERD_META_LARGE) == 0) return (struct sherd_upload_name){0};
-    return (struct sherd_upload_name){e->meta.checksum, sherd_meta_uploader(&e->meta, e->version),
-                                      sherd_chunk_count(e->meta.size)};
+    return (struct sherd_upload_name){
+        e->meta.checksum, sherd_meta_uploader(&e->meta, e->version),
+        sherd_chunk_count(e->meta.checksum, sherd_meta_value_size(&e->meta))};
 }
 
 /* Whether the entry is another value than the upload, or a tombstone. A touch names the same
@@ -71,7 +72,8 @@ struct sherd_upload_name sherd_upload_name_take(struct sherd_bytes_reader *in)
     upload.client = sherd_bytes_take_u64(in);
     upload.chunks = sherd_bytes_take_u32(in);
     sherd_bytes_require(in, upload.stamp != 0 &&
-                                upload.chunks <= sherd_chunk_count(SHERD_LARGE_BYTES_MAX));
+                                upload.chunks <=
+                                    sherd_chunk_count(upload.stamp, SHERD_LARGE_BYTES_MAX));
     return upload;
 }
 

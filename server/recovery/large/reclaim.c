@@ -5,10 +5,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "client/engine/holders.h"
 #include "coord/base/assert.h"
 #include "coord/map/namespace.h"
 #include "coord/operation/large/chunk.h"
+#include "server/recovery/large/disposal.h"
 
 enum {
     NOTES_MAX = 4096,
@@ -34,22 +34,14 @@ struct note {
     uint8_t key[];
 };
 
-/* An operation of a worker. */
-struct lane {
-    struct worker *worker;
-    struct sherd_op op;
-    uint8_t key[SHERD_KEY_BYTES_MAX];
-};
-
-/* Buries the value if it has expired, asks for leases, and then deletes the chunks. */
+/* Buries the value if it has expired, and then disposes of the chunks. */
 struct worker {
     struct sherd_reclaim *all;
-    struct note *note; /* NULL if the worker is idle; it is not in the list meanwhile */
-    struct sherd_holders_call leases;
+    struct note *note;  /* NULL if the worker is idle; it is not in the list meanwhile */
+    struct sherd_op op; /* on the value's key */
     uint32_t next_chunk;
-    unsigned running; /* lanes */
-    bool has_failed;
-    struct lane lanes[LANES];
+    struct sherd_disposal disposal;
+    struct sherd_disposal_lane lanes[LANES];
 };
 
 struct sherd_reclaim {
@@ -186,85 +178,56 @@ static struct sherd_bytes chunk_key(const struct note *note, uint32_t index,
                                 sherd_chunk_key_in(sherd_key_namespace(news->owner), &chunk, out)};
 }
 
-static void submit(struct lane *lane, struct sherd_op op)
+static void submit(struct worker *w, struct sherd_op op)
 {
-    lane->op = op;
-    lane->op.large = lane->worker->note->news.upload.stamp; /* the simulator knows it by this */
-    lane->op.timeout_ms = SHERD_JOB_TIMEOUT_MS;
-    lane->op.context = lane;
+    w->op = op;
+    w->op.key = w->note->news.owner;
+    w->op.timeout_ms = SHERD_JOB_TIMEOUT_MS;
+    w->op.context = w;
 
-    int rc = sherd_engine_submit(lane->worker->all->engine, &lane->op);
+    int rc = sherd_engine_submit(w->all->engine, &w->op);
 
     SHERD_ASSERT(rc == 0); /* only its key could be wrong, and is_callers_key() has seen that */
 }
 
-static void on_chunk(struct sherd_op *op);
-
-/* A chunk is looked at first, because deleting one that is gone would leave a new tombstone. */
-static void begin_chunk(struct lane *lane)
-{
-    struct worker *w = lane->worker;
-
-    w->running++;
-    submit(lane, (struct sherd_op){.kind = SHERD_OP_LOOK,
-                                   .key = chunk_key(w->note, w->next_chunk++, lane->key),
-                                   .done = on_chunk});
-}
-
-static void on_chunk(struct sherd_op *op)
-{
-    struct lane *lane = op->context;
-    struct worker *w = lane->worker;
-
-    if (op->kind == SHERD_OP_LOOK && (op->outcome == SHERD_OK || op->outcome == SHERD_LOST)) {
-        submit(lane, (struct sherd_op){.kind = SHERD_OP_DELETE, .key = op->key, .done = on_chunk});
-        return;
-    }
-    if (op->outcome != SHERD_OK && op->outcome != SHERD_NOT_FOUND &&
-        op->outcome != SHERD_NO_NAMESPACE)
-        w->has_failed = true;
-    w->running--;
-    if (w->next_chunk < w->note->news.upload.chunks)
-        begin_chunk(lane);
-    else if (w->running == 0 && w->has_failed)
-        fail(w);
-    else if (w->running == 0)
-        drop_note(w);
-}
-
-static void delete_chunks(struct worker *w)
-{
-    w->next_chunk = 0;
-    w->has_failed = false;
-    for (unsigned i = 0; i < LANES && i < w->note->news.upload.chunks; i++)
-        begin_chunk(&w->lanes[i]);
-}
-
-static void on_leases(void *context)
+static size_t next_chunk(void *context, uint8_t key[static SHERD_KEY_BYTES_MAX])
 {
     struct worker *w = context;
 
-    if (w->leases.locked > 0)
-        postpone(w, AGAIN_MS);
-    else if (w->leases.acks == 0)
-        fail(w);
-    else
-        delete_chunks(w);
+    if (w->next_chunk == w->note->news.upload.chunks) return 0;
+    return chunk_key(w->note, w->next_chunk++, key).size;
 }
 
-static void ask_for_leases(struct worker *w)
+static void on_disposed(void *context, enum sherd_disposal_end end)
+{
+    if (end == SHERD_DISPOSAL_LEASED)
+        postpone(context, AGAIN_MS);
+    else if (end == SHERD_DISPOSAL_FAILED)
+        fail(context);
+    else
+        drop_note(context);
+}
+
+static void dispose(struct worker *w, bool heeds_leases)
 {
     uint8_t key[SHERD_KEY_BYTES_MAX];
-    const struct sherd_request question = {.kind = SHERD_LEASE, .key = chunk_key(w->note, 0, key)};
 
-    w->leases = (struct sherd_holders_call){.done = on_leases, .context = w};
-    if (!sherd_holders_ask(w->all->engine, &question, &w->leases)) fail(w);
+    w->next_chunk = 0;
+    w->disposal = (struct sherd_disposal){.engine = w->all->engine,
+                                          .next = next_chunk,
+                                          .done = on_disposed,
+                                          .context = w,
+                                          .may_be_gone = true,
+                                          .lanes = w->lanes,
+                                          .lane_count = LANES};
+    sherd_disposal_start(&w->disposal,
+                         heeds_leases ? chunk_key(w->note, 0, key) : (struct sherd_bytes){});
 }
 
 /* After CONFLICT the key has a value. This node has missed that write, and others have its news. */
 static void on_buried(struct sherd_op *op)
 {
-    struct worker *w = ((struct lane *)op->context)->worker;
+    struct worker *w = op->context;
 
     if (op->outcome == SHERD_OK) {
         w->note->news.fate = SHERD_UPLOAD_DEAD;
@@ -281,51 +244,35 @@ static void on_buried(struct sherd_op *op)
  * It changes nothing if the key has a value. */
 static void bury(struct worker *w)
 {
-    submit(&w->lanes[0], (struct sherd_op){.kind = SHERD_OP_ADD,
-                                           .key = w->note->news.owner,
-                                           .expires_ms = 1,
-                                           .done = on_buried});
+    submit(w, (struct sherd_op){.kind = SHERD_OP_ADD, .expires_ms = 1, .done = on_buried});
 }
 
 /* The holders of the key get news of the eviction, and then delete the other chunks. */
 static void on_incomplete(struct sherd_op *op)
 {
-    struct lane *lane = op->context;
-    const struct sherd_upload_name *upload = &lane->worker->note->news.upload;
+    struct worker *w = op->context;
+    const struct sherd_upload_name *upload = &w->note->news.upload;
 
     if (op->kind == SHERD_OP_LOOK && op->outcome == SHERD_OK && op->large == upload->stamp &&
         op->uploader == upload->client)
-        submit(lane, (struct sherd_op){.kind = SHERD_OP_EVICT,
-                                       .key = op->key,
-                                       .use_expect = true,
-                                       .expect = op->result.version,
-                                       .done = on_incomplete});
+        submit(w, (struct sherd_op){.kind = SHERD_OP_EVICT,
+                                    .use_expect = true,
+                                    .expect = op->result.version,
+                                    .done = on_incomplete});
     else
-        drop_note(lane->worker); /* after a failure, the next reader removes the value */
-}
-
-static void evict_value(struct worker *w)
-{
-    const struct sherd_op look = {
-        .kind = SHERD_OP_LOOK, .key = w->note->news.owner, .done = on_incomplete};
-
-    submit(&w->lanes[0], look);
+        drop_note(w); /* after a failure, the next reader removes the value */
 }
 
 static void start(struct sherd_reclaim *r, struct worker *w, struct note *note)
 {
     w->all = r;
     w->note = note;
-    for (unsigned i = 0; i < LANES; i++)
-        w->lanes[i].worker = w;
     if (note->news.fate == SHERD_UPLOAD_STANDS)
         bury(w);
-    else if (note->news.fate == SHERD_UPLOAD_DEAD)
-        ask_for_leases(w);
     else if (note->news.fate == INCOMPLETE)
-        evict_value(w);
+        submit(w, (struct sherd_op){.kind = SHERD_OP_LOOK, .done = on_incomplete});
     else
-        delete_chunks(w);
+        dispose(w, note->news.fate == SHERD_UPLOAD_DEAD);
 }
 
 void sherd_reclaim_turn(struct sherd_reclaim *r, struct sherd_bytes news,

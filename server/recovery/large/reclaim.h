@@ -6,7 +6,7 @@
  * do. Chunks stay while a download holds a lease on them, unless a cache has evicted the value.
  *
  * Its memory is bounded and does not survive a restart. What it drops, or cannot free for minutes,
- * is left to the background scan (chunks.h). It runs on the background thread. */
+ * is left to the background scan (leftovers.h). It runs on the background thread. */
 #ifndef SHERD_SERVER_RECOVERY_LARGE_RECLAIM_H
 #define SHERD_SERVER_RECOVERY_LARGE_RECLAIM_H
 

@@ -25,17 +25,13 @@ static void check_head(struct sherd_bytes stored)
 
 static void check_claim(struct sherd_bytes stored)
 {
-    struct gateway_buffer encoded = {0};
+    uint8_t encoded[S3_CLAIM_BYTES_MAX];
     struct s3_claim claim;
     struct s3_group group;
     struct s3_key key;
     uint64_t blob = 0;
 
-    if (s3_claim_decode(stored, &claim)) {
-        s3_claim_encode(&claim, &encoded);
-        fuzz_same(http_view(&encoded), stored);
-        gateway_buffer_fini(&encoded);
-    }
+    if (s3_claim_decode(stored, &claim)) fuzz_same(s3_claim_store(&claim, encoded), stored);
     if (!s3_key_parse_blob(stored, &group, &blob)) return;
 
     struct sherd_bytes again = s3_key_claim(&key, group, blob);
@@ -84,7 +80,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_claim((struct sherd_bytes){copy, size});
     check_range(text, 0);
     check_range(text, 1000);
-    check_range(text, S3_OBJECT_MAX);
+    check_range(text, SHERD_LARGE_MAX);
     check_conditions(text);
     free(text);
     free(copy);

@@ -5,7 +5,7 @@
 #include "client/engine/holders.h"
 #include "client/value/compute.h"
 #include "coord/operation/large/chunk.h"
-#include "server/recovery/chunks.h"
+#include "server/recovery/large/leftovers.h"
 #include "server/recovery/large/reclaim.h"
 #include "tests/simulation/actors/engine.h"
 #include "tests/simulation/network.h"
@@ -16,6 +16,8 @@ enum {
     UPLOADS_MAX = 24,
     CHUNKS_MAX = 4,
     WITHIN_MS_MAX = 600,
+    RENEWALS_MAX = 4,
+    RENEWED_MS = 2 * WITHIN_MS_MAX,
     LEASE_US = 500 * SIM_MS,
     HELD_UP_US = 1500 * SIM_MS, /* beyond the stamp, at most */
 };
@@ -25,15 +27,21 @@ struct upload {
     uint64_t stamp, client;
     uint8_t node[CHUNKS_MAX]; /* who looks after each chunk */
     uint32_t left;            /* chunks, as bits */
+    uint64_t until_ms;        /* its writer's ballots are below this */
+    /* The claim, as one linearizable register. */
+    uint64_t claim_expires_ms, claim_shut_ms, renewal_ms;
+    uint8_t renewals; /* that are still to come */
+    bool is_waiting;  /* for an operation that commits it */
     uint64_t leased_until_us;
     bool is_evicted;
     uint64_t gone_order; /* world.order when the first went; 0: none has */
 };
 
-/* What server/recovery/chunks.c takes for the engine of a node. */
+/* What server/recovery/large/ takes for the engine of a node. */
 struct sherd_engine {
     struct sim_client *daemon;
     uint64_t life; /* of the daemon, for which `chunks` was made */
+    int64_t skew_ms;
     struct sherd_chunks *chunks;
     struct sherd_reclaim *reclaim;
     struct sherd_jobs jobs;
@@ -72,7 +80,7 @@ static struct upload *upload_of(const struct sim_cluster *c, uint64_t stamp)
 
 /* ---- callers ---- */
 
-/* As client/api/upload.c; NULL: there are too many. */
+/* As client/api/large/upload_chunks.c; NULL: there are too many. */
 static struct upload *begin(const struct sim_op *o)
 {
     struct sim_client *cl = o->client;
@@ -82,7 +90,8 @@ static struct upload *begin(const struct sim_op *o)
 
     if (c->uploads->count == UPLOADS_MAX) return NULL;
     *u = (struct upload){.key = o->key, .client = cl->client};
-    u->stamp = (now_ms + 1 + sim_below(&c->world, WITHIN_MS_MAX)) << 16 | c->uploads->count++;
+    u->until_ms = now_ms + 1 + sim_below(&c->world, WITHIN_MS_MAX);
+    u->stamp = SHERD_STAMP_CHECKED | u->until_ms << 16 | c->uploads->count++;
     u->count = (uint8_t)(1 + sim_below(&c->world, CHUNKS_MAX));
     u->left = (1U << u->count) - 1;
     for (uint8_t i = 0; i < u->count; i++)
@@ -90,6 +99,60 @@ static struct upload *begin(const struct sim_op *o)
     if (sim_below(&c->world, 4) == 0) u->leased_until_us = c->world.now_us + LEASE_US;
     c->counts->uploads++;
     return u;
+}
+
+static void send_renewal(void *context, uint64_t place);
+
+/* As client/api/large/claimant.c. A renewal may arrive long after it was sent. */
+static void receive_renewal(void *context, uint64_t place)
+{
+    struct sim_cluster *c = context;
+    struct upload *u = &c->uploads->list[place];
+
+    if (u->renewal_ms < u->claim_shut_ms) return;
+    u->claim_expires_ms = u->renewal_ms + RENEWED_MS;
+    if (!u->is_waiting) return;
+    u->until_ms = u->claim_expires_ms;
+    sim_trace(&c->world, "the claim of upload %u is renewed", (unsigned)place);
+    if (--u->renewals > 0)
+        sim_after(&c->world, sim_below(&c->world, RENEWED_MS) * SIM_MS, send_renewal, c, place);
+}
+
+static void send_renewal(void *context, uint64_t place)
+{
+    struct sim_cluster *c = context;
+    struct upload *u = &c->uploads->list[place];
+    uint64_t delay_us = sim_below(&c->world, 2) == 0 ? 0 : sim_below(&c->world, HELD_UP_US);
+
+    u->renewal_ms = sim_wall_ms(c, 0);
+    if (!c->calm && u->is_waiting && u->renewal_ms < u->until_ms)
+        sim_after(&c->world, delay_us, receive_renewal, c, place);
+}
+
+/* One whose chunks take long to write. A later operation commits it. */
+static void begin_long(const struct sim_op *o)
+{
+    struct sim_cluster *c = o->client->cluster;
+    struct upload *u = begin(o);
+
+    if (!u) return;
+    u->is_waiting = true;
+    u->renewals = (uint8_t)(1 + sim_below(&c->world, RENEWALS_MAX));
+    send_renewal(c, u->stamp & UINT16_MAX);
+}
+
+static struct upload *take_long(const struct sim_op *o)
+{
+    struct sim_cluster *c = o->client->cluster;
+
+    for (struct upload *u = c->uploads->list; u < c->uploads->list + c->uploads->count; u++) {
+        if (!u->is_waiting || u->key != o->key || u->until_ms <= sim_wall_ms(c, 0) ||
+            u->until_ms == sherd_clock_wall_ms(sherd_stamp_clock(u->stamp)))
+            continue;
+        u->is_waiting = false;
+        return u;
+    }
+    return NULL;
 }
 
 /* As client/value/coded.c. */
@@ -111,10 +174,15 @@ void sim_uploads_give(struct sim_op *o)
     const struct upload *u = NULL;
 
     if (!c->uploads || c->calm || sim_below(&c->world, 4) == 0) return;
-    u = begin(o);
+    if (sim_below(&c->world, 4) == 0) begin_long(o);
+    u = take_long(o);
+
+    uint64_t uploader = u ? u->client : 0;
+
+    if (!u) u = begin(o);
     if (!u) return;
-    make_large(o, u->stamp, 0);
-    o->op.before_clock = sherd_chunk_before(u->stamp); /* as client/engine/operations/admission.c */
+    make_large(o, u->stamp, uploader);
+    o->op.before_clock = u->until_ms << 16; /* as client/engine/operations/admission.c */
 }
 
 void sim_uploads_update(struct sim_op *o)
@@ -163,7 +231,7 @@ void sim_uploads_look(struct sim_op *o)
                  o->key, (long long)o->current);
 }
 
-/* ---- the engine of server/recovery/chunks.c ---- */
+/* ---- the engine of server/recovery/large/ ---- */
 
 /* As client/engine/operations/results.c. */
 static void on_done(struct sim_op *o)
@@ -171,9 +239,9 @@ static void on_done(struct sim_op *o)
     struct sherd_op *op = o->context;
 
     if (!o->over) return;
-    sim_trace(&o->client->cluster->world, "%s: %s key %u, for upload %u: %s",
+    sim_trace(&o->client->cluster->world, "%s: %s key %u, for an upload: %s",
               sim_who(o->client->address).text, op->kind == SHERD_OP_SHUT ? "shuts" : "looks at",
-              o->key, (unsigned)(op->large & UINT16_MAX), sherd_outcome_name(o->op.outcome));
+              o->key, sherd_outcome_name(o->op.outcome));
     op->outcome = o->op.outcome;
     op->large = has_found_large(o) ? o->op.found.checksum : 0;
     op->uploader = sherd_meta_uploader(&o->op.found, o->op.version);
@@ -207,25 +275,53 @@ static void delete_chunk(struct sim_cluster *c, struct upload *u, uint32_t index
     c->counts->collected++;
 }
 
+static enum sherd_outcome on_chunk(const struct sherd_engine *e, const struct sherd_op *op,
+                                   const struct sherd_chunk *chunk)
+{
+    struct sim_cluster *c = e->daemon->cluster;
+    struct upload *u = upload_of(c, chunk->stamp);
+    bool is_there = chunk->index == SHERD_CHUNK_CLAIM
+                        ? sherd_engine_time_ms(e) < u->claim_expires_ms
+                        : (u->left >> chunk->index & 1) != 0;
+
+    if (op->kind == SHERD_OP_DELETE) delete_chunk(c, u, chunk->index);
+    if (op->kind == SHERD_OP_SHUT)
+        u->claim_shut_ms = MAX(u->claim_shut_ms, sherd_clock_wall_ms(op->large));
+    return op->kind == SHERD_OP_LOOK && !is_there ? SHERD_NOT_FOUND : SHERD_OK;
+}
+
+static uint8_t key_of(struct sim_cluster *c, struct sherd_bytes key)
+{
+    const struct upload *u = c->uploads->list;
+
+    while (sim_key_bytes(c, u->key).size != key.size ||
+           !sherd_bytes_has_prefix(key, sim_key_bytes(c, u->key)))
+        u++;
+    return u->key;
+}
+
 /* As the real one, it ends nothing before it has returned. */
 int sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op)
 {
     struct sim_cluster *c = e->daemon->cluster;
-    struct upload *u = upload_of(c, op->large);
-    enum sherd_goal goal = op->kind == SHERD_OP_SHUT ? SHERD_GOAL_FINISH : SHERD_GOAL_LOOK;
-    struct sim_op *o = sim_op_new(e->daemon, goal, u->key, op->timeout_ms * (uint64_t)SIM_MS);
     struct sherd_chunk chunk = {0};
     bool is_chunk = sherd_chunk_parse(sherd_key_within(op->key), &chunk);
+    uint8_t key = is_chunk ? upload_of(c, chunk.stamp)->key : key_of(c, op->key);
+    enum sherd_goal goal = op->kind == SHERD_OP_SHUT ? SHERD_GOAL_FINISH : SHERD_GOAL_LOOK;
+    struct sim_op *o = sim_op_new(e->daemon, goal, key, op->timeout_ms * (uint64_t)SIM_MS);
 
     SHERD_ASSERT(op->kind != SHERD_OP_ADD && (is_chunk || op->kind != SHERD_OP_DELETE));
     o->context = op;
     o->done = on_done;
-    if (op->kind == SHERD_OP_SHUT) o->op.shut_clock = sherd_chunk_before(op->large);
-    if (op->kind == SHERD_OP_DELETE) delete_chunk(c, u, chunk.index);
-    if (is_chunk && op->kind == SHERD_OP_LOOK && (u->left >> chunk.index & 1) == 0)
-        op->outcome = SHERD_NOT_FOUND;
+    if (op->kind == SHERD_OP_SHUT) o->op.shut_clock = op->large & ~(uint64_t)UINT16_MAX;
+    if (is_chunk) op->outcome = on_chunk(e, op, &chunk);
     sim_after(&c->world, 0, is_chunk ? tell_done : submit, o, e->life);
     return 0;
+}
+
+uint64_t sherd_engine_time_ms(const struct sherd_engine *e)
+{
+    return sim_wall_ms(e->daemon->cluster, e->skew_ms);
 }
 
 struct question {
@@ -284,6 +380,7 @@ static struct sherd_turn turn_of(struct sim_node *n)
 {
     struct sherd_engine *e = engine_of(n);
 
+    e->skew_ms = n->skew_ms;
     return (struct sherd_turn){.engine = e,
                                .jobs = &e->jobs,
                                .now_ms = n->cluster->world.now_us,
@@ -358,7 +455,7 @@ void sim_uploads_collect(struct sim_node *n)
     for (uint8_t i = 0; c->uploads && i < c->uploads->count; i++) {
         const struct upload *u = &c->uploads->list[i];
 
-        if (slowest_ms < sherd_clock_wall_ms(u->stamp)) continue;
+        if (slowest_ms < sherd_clock_wall_ms(sherd_stamp_clock(u->stamp))) continue;
         if (c->calm && !is_left(c, u)) continue; /* else it would never be calm */
         for (uint32_t j = 0; j < u->count; j++)
             if ((u->left >> j & 1) && u->node[j] == n->id) list_chunk(n, u, j);

@@ -1,11 +1,11 @@
 /* uploads.h - large values and what collects their chunks (PROTOCOL 8), in schedules with
  * --uploads.
  *
- * The entry of a large value is written and read as any other, and server/recovery/chunks.c and
- * large/reclaim.c themselves decide about its chunks. Those are not stored, as they are plain
- * values under keys that nobody else writes: an upload only knows which nodes look after one.
- * Judged is that no read which begins after a chunk has gone finds the value, that none goes while
- * there is a lease, and that in the calm no other chunks stay.
+ * The entry of a large value is written and read as any other, and
+ * server/recovery/large/leftovers.c and large/reclaim.c themselves decide about its chunks. Those
+ * are not stored, as they are plain values under keys that nobody else writes: an upload only knows
+ * which nodes look after one. Judged is that no read which begins after a chunk has gone finds the
+ * value, that none goes while there is a lease, and that in the calm no other chunks stay.
  *
  * The size of a large value says which value of the history it is. Some have attributes, for which
  * the bytes of that value stand. A REPLACE stands for a touch: it keeps the chunks that it finds.

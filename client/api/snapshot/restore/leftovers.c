@@ -95,7 +95,7 @@ bool sherd_is_beside_data(struct sherd_bytes key)
            s3_key_is(key, S3_RECORD_BUCKET);
 }
 
-/* Gateways rewrite the claims that were restored. */
+/* Servers rewrite the claims that were restored. */
 static bool may_have_any_writer(uint32_t ns, struct sherd_bytes key)
 {
     return sherd_ns_is_reserved(ns) &&

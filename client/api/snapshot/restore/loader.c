@@ -124,7 +124,7 @@ static int take_part(struct sherd_loader *l, struct sherd_bytes part)
 
     int rc = sherd_put_write(l->upload, part, &commit.outcome);
 
-    l->missing -= (uint32_t)part.size;
+    l->missing -= part.size;
     if (rc < 0 || commit.outcome != SHERD_OK || l->missing > 0)
         return sherd_ledger_check_write(l->ledger, rc, l->client, &commit);
     commit.outcome = SHERD_UNCERTAIN;

@@ -29,7 +29,7 @@ struct sherd_loader {
     struct sherd_ledger *ledger;
     struct sherd_upload *upload; /* NULL while the parts of a large value are skipped */
     uint32_t upload_ns;
-    uint32_t missing; /* bytes of it */
+    uint64_t missing; /* bytes of it */
     struct sherd_held_record *first_held, *last_held;
     size_t count, size;
     struct sherd_op writes[SHERD_LOADER_KEYS];

@@ -79,6 +79,18 @@ int sherd_one_bucket_end_learning(struct sherd_one_bucket *b)
 
 /* ---- records ---- */
 
+/* False: the key is none of a head of the source. */
+static bool rename_head(const struct sherd_one_bucket *b, uint8_t *key, size_t size)
+{
+    struct sherd_bytes object;
+    uint64_t id = 0;
+
+    if (!s3_key_parse_head((struct sherd_bytes){key, size}, &id, &object) || id != b->source.id)
+        return false;
+    s3_field_store(key + 1, b->copy.id, sizeof(b->copy.id));
+    return true;
+}
+
 static bool translate_key(const struct sherd_one_bucket *b, uint8_t *key, size_t size)
 {
     const struct sherd_bytes name = {key, size};
@@ -89,12 +101,14 @@ static bool translate_key(const struct sherd_one_bucket *b, uint8_t *key, size_t
     if (s3_key_is(name, S3_RECORD_PIECE) || s3_key_is(name, S3_RECORD_CLAIM) ||
         s3_key_is(name, S3_RECORD_PART))
         return size > S3_GROUP_BYTES && rename_group(b, key + 1);
-
-    bool is_upload = s3_upload_parse_key(name, &id, &object, &group);
-
-    if ((!is_upload && !s3_key_parse_head(name, &id, &object)) || id != b->source.id) return false;
+    if (s3_key_is(name, S3_RECORD_REFERENCE))
+        return size > 1 + S3_GROUP_BYTES &&
+               rename_head(b, key + 1 + S3_GROUP_BYTES, s3_key_referrer(name).size) &&
+               rename_group(b, key + 1);
+    if (s3_key_is(name, S3_RECORD_HEAD)) return rename_head(b, key, size);
+    if (!s3_upload_parse_key(name, &id, &object, &group) || id != b->source.id) return false;
     s3_field_store(key + 1, b->copy.id, sizeof(b->copy.id));
-    return !is_upload || rename_group(b, key + size - S3_GROUP_BYTES);
+    return rename_group(b, key + size - S3_GROUP_BYTES);
 }
 
 static bool translate_value(const struct sherd_one_bucket *b, struct sherd_bytes name,
@@ -109,16 +123,30 @@ static bool translate_value(const struct sherd_one_bucket *b, struct sherd_bytes
         *value = s3_claim_store(&claim, b->value);
     } else if (s3_key_is(name, S3_RECORD_HEAD) && s3_head_decode(*value, &head) &&
                head.manifest.size > 0) {
-        value->data = memcpy(b->value, value->data, value->size);
+        memcpy(b->value, value->data, value->size);
+        /* An original in another bucket does not have the new group, and so keeps nothing. */
+        if (head.original.size > 0)
+            (void)rename_head(
+                b, b->value + ((const char *)head.original.data - (const char *)value->data),
+                head.original.size);
+        value->data = b->value;
         return rename_group(b, b->value + s3_head_group_offset(&head, *value));
     }
     return true;
+}
+
+static bool is_group_claim(struct sherd_bytes name)
+{
+    return s3_key_is(name, S3_RECORD_CLAIM) && name.size == 1 + S3_GROUP_BYTES;
 }
 
 bool sherd_one_bucket_translate(struct sherd_one_bucket *b, struct sherd_archive_record *record)
 {
     if (record->ns != b->place) return false;
     if (!sherd_key_is_reserved(record->key)) return record->key.size == 0; /* lost partitions */
+    /* A copy in another bucket may have kept the group, so its claim has to be settled again. */
+    if (record->kind == SHERD_ARCHIVE_DELETE && is_group_claim(sherd_key_of_caller(record->key)))
+        return false;
     record->key.data = memcpy(b->key, record->key.data, record->key.size);
     return translate_key(b, b->key + SHERD_RESERVED_MARK_BYTES,
                          record->key.size - SHERD_RESERVED_MARK_BYTES) &&
@@ -131,8 +159,9 @@ bool sherd_one_bucket_translate(struct sherd_one_bucket *b, struct sherd_archive
 /* An attempt that was stopped after it had published its copy has left nothing but its marker. */
 static int delete_copy(struct sherd_one_bucket *b, uint64_t id)
 {
-    static const enum s3_record_kind kinds[] = {S3_RECORD_UPLOAD, S3_RECORD_CLAIM, S3_RECORD_HEAD,
-                                                S3_RECORD_PART, S3_RECORD_PIECE};
+    static const enum s3_record_kind kinds[] = {S3_RECORD_UPLOAD,    S3_RECORD_CLAIM,
+                                                S3_RECORD_HEAD,      S3_RECORD_PART,
+                                                S3_RECORD_REFERENCE, S3_RECORD_PIECE};
     struct sherd_catalog present = {};
     enum sherd_outcome outcome = SHERD_OK;
     int rc = id != 0 ? sherd_catalog_read(&present, b->site->client, &outcome) : 0;

@@ -1,6 +1,6 @@
 /* one_bucket.h - restores one bucket of an archive beside whatever its namespace has.
  *
- * The bucket may still exist, and gateways may still be freeing the pieces of its deleted objects.
+ * The bucket may still exist, and servers may still be freeing the pieces of its deleted objects.
  * So the copy gets a new id, and each of its groups a new name that begins with that id. This also
  * lets the next attempt find all that a failed one has left.
  *

@@ -296,7 +296,7 @@ int sherd_targets_set_rules(struct sherd_targets *t, const struct sherd_archive_
 
 /* ---- from the first key to the last ---- */
 
-/* Claims go first. A gateway that found one without its head would go on deleting that group. */
+/* Claims go first. A server that found one without its head would go on deleting that group. */
 static int empty_target(struct sherd_targets *t, const struct sherd_target *target)
 {
     static const char claims = S3_RECORD_CLAIM;

@@ -1,5 +1,5 @@
-/* CopyObject. Objects share no blobs, so the bytes are streamed through the gateway. Only a copy of
- * an object onto itself, which changes its metadata, keeps them. */
+/* CopyObject. Within a namespace the copy shares the blobs of its source. Otherwise, and if it
+ * needs a new checksum, the bytes are streamed through the gateway. */
 #include <string.h>
 
 #include "client/gateway/s3/api/copy_source.h"
@@ -45,14 +45,34 @@ static void on_copied(struct s3_request *r)
     s3_draft_publish(&c->draft, reply);
 }
 
-static void keep_blobs(struct copy *c)
+/* A source that was replaced a moment ago is still there to be read. */
+static void copy_bytes(struct s3_request *r)
 {
-    struct sherd_bytes headers = c->draft.head.headers;
+    struct copy *c = r->state;
 
-    c->draft.head = c->source.object.head;
-    c->draft.head.headers = headers;
-    c->draft.commit.kept = &c->draft.head.group;
-    s3_draft_publish(&c->draft, reply);
+    c->draft.head = (struct s3_head){.headers = c->draft.head.headers};
+    c->draft.commit.source = nullptr;
+    if (s3_draft_open(&c->draft, c->source.object.head.size))
+        s3_source_copy(r, c->draft.writer, on_copied);
+}
+
+static void share_blobs(struct copy *c, bool is_same)
+{
+    const struct s3_object *source = &c->source.object;
+    struct s3_draft *d = &c->draft;
+    struct sherd_bytes headers = d->head.headers;
+
+    d->head = source->head;
+    d->head.headers = headers;
+    if (is_same) {
+        d->commit.kept = &d->head.group;
+    } else {
+        if (d->head.original.size == 0) d->head.original = source->read.key;
+        d->commit.source = &source->read;
+        d->commit.shared = d->head.group;
+        d->on_source_gone = copy_bytes;
+    }
+    s3_draft_publish(d, reply);
 }
 
 static void on_source(struct s3_request *r)
@@ -70,10 +90,11 @@ static void on_source(struct s3_request *r)
     }
     if (!c->replaces_headers) c->draft.head.headers = head->headers;
     c->source.algorithm = c->algorithm != S3_ALGORITHM_NONE ? c->algorithm : algorithm_of(head);
-    if (is_same && head->manifest.size > 0 && c->source.algorithm == algorithm_of(head))
-        keep_blobs(c);
-    else if (s3_draft_open(&c->draft, head->size))
-        s3_source_copy(r, c->draft.writer, on_copied);
+    if (from->ns == r->bucket.ns && head->manifest.size > 0 &&
+        c->source.algorithm == algorithm_of(head))
+        share_blobs(c, is_same);
+    else
+        copy_bytes(r);
 }
 
 static void run(struct s3_request *r)

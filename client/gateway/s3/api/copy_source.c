@@ -116,14 +116,14 @@ static void pump(void *context)
 
         if (s->writer && s3_writer_must_wait(s->writer, S3_WRITER_SPACE, on_capacity, r)) return;
 
-        enum sherd_outcome outcome = s3_reader_peek(s->reader, &next);
+        enum sherd_outcome outcome = s3_reader_peek(&s->reader, &next);
         if (outcome == SHERD_OK && next.size == 0) return;
         if (outcome == SHERD_OK) outcome = add(s, next);
         if (outcome != SHERD_OK) {
             s3_fail_writer(r, outcome);
             return;
         }
-        s3_reader_skip(s->reader, next.size);
+        s3_reader_skip(&s->reader, next.size);
         s->copied += next.size;
     }
     if (!s->writer)
@@ -137,8 +137,8 @@ void s3_source_copy(struct s3_request *r, struct s3_writer *writer, s3_step_fn *
     struct s3_source *s = r->state;
 
     if (!s3_request_hold(r, MIN(s->object.head.size, S3_READER_BYTES))) return;
-    s->reader = s3_reader_new(&s->object.place, &s->object.head, s->first, s->length, pump, r);
-    if (!s->reader) {
+    if (!s3_reader_open(&s->reader, &s->object.place, &s->object.head, s->first, s->length, pump,
+                        r)) {
         s3_fail_outcome(r, SHERD_NO_MEMORY);
         return;
     }
@@ -154,7 +154,7 @@ void s3_source_copy(struct s3_request *r, struct s3_writer *writer, s3_step_fn *
 
 void s3_source_fini(struct s3_source *source)
 {
-    s3_reader_free(source->reader);
+    s3_reader_close(&source->reader);
     s3_object_fini(&source->object);
     gateway_buffer_fini(&source->path);
     gateway_buffer_fini(&source->bytes);

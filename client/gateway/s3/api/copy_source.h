@@ -24,7 +24,7 @@ struct s3_source {
     s3_step_fn *next;
     struct gateway_buffer path;
     struct s3_bucket bucket;
-    struct s3_reader *reader;
+    struct s3_reader reader;
     struct s3_writer *writer;
     uint64_t copied;
 };

@@ -8,38 +8,24 @@
 #include "client/gateway/s3/api/object.h"
 #include "client/gateway/s3/store/conditions.h"
 #include "client/gateway/s3/store/reader.h"
-#include "coord/base/prefetch.h"
 
 struct download {
     struct s3_object object;
     uint64_t part;          /* 0: none was asked for */
     uint64_t first, length; /* of the bytes that are sent */
-    uint64_t sent;          /* of those, by read_body() */
     bool is_partial;
-    struct s3_reader *reader;
+    struct s3_reader reader;
 };
 
 /* A failure closes the connection short of Content-Length, which tells the client. */
 static ssize_t read_body(struct s3_request *r, uint64_t offset, char *out, size_t max)
 {
     struct download *d = r->state;
-    size_t filled = 0;
+    struct sherd_bytes next;
 
-    if (offset >= d->length) return -1;
-    while (filled < max && d->sent < d->length) {
-        struct sherd_bytes next;
-
-        if (s3_reader_peek(d->reader, &next) != SHERD_OK) return filled > 0 ? (ssize_t)filled : -1;
-        if (next.size == 0) break;
-
-        size_t size = MIN(next.size, max - filled);
-        sherd_copy_uncached((uint8_t *)out + filled, next.data, size);
-        s3_reader_skip(d->reader, size);
-        d->sent += size;
-        filled += size;
-    }
-    if (filled == 0) s3_request_wait(r);
-    return (ssize_t)filled;
+    if (offset >= d->length || s3_reader_peek(&d->reader, &next) != SHERD_OK) return -1;
+    if (next.size == 0) s3_request_wait(r);
+    return next.size == 0 ? 0 : (ssize_t)sherd_blob_reader_copy(d->reader.blobs, out, max);
 }
 
 static void add_validators(struct s3_request *r, const struct s3_head *head)
@@ -92,12 +78,12 @@ static void on_ready(void *context)
         return;
     }
 
-    enum sherd_outcome outcome = s3_reader_peek(d->reader, &next);
+    enum sherd_outcome outcome = s3_reader_peek(&d->reader, &next);
     if (outcome != SHERD_OK) {
         s3_fail_outcome(r, outcome);
     } else if (next.size > 0) {
         const struct sherd_bytes *spans = NULL;
-        size_t span_count = s3_reader_spans(d->reader, &spans);
+        size_t span_count = d->reader.blobs ? sherd_blob_reader_spans(d->reader.blobs, &spans) : 0;
 
         if (next.size == d->length)
             s3_reply_bytes(r, status_of(d), next);
@@ -123,11 +109,10 @@ static void send_object(struct s3_request *r)
         return;
     }
 
-    uint64_t held_bytes = MIN(MIN(head->size, d->length + S3_PIECE_BYTES), S3_READER_BYTES);
+    uint64_t held_bytes = MIN(MIN(head->size, d->length + SHERD_PIECE_BYTES), S3_READER_BYTES);
 
     if (head->manifest.size > 0 && !s3_request_hold(r, held_bytes)) return;
-    d->reader = s3_reader_new(&d->object.place, head, d->first, d->length, on_ready, r);
-    if (d->reader)
+    if (s3_reader_open(&d->reader, &d->object.place, head, d->first, d->length, on_ready, r))
         on_ready(r);
     else
         s3_fail_outcome(r, SHERD_NO_MEMORY);
@@ -204,16 +189,15 @@ static void run(struct s3_request *r)
 static void keep_reading(struct s3_request *r)
 {
     struct download *d = r->state;
-    struct sherd_bytes next;
 
-    if (d->sent != 0 && d->sent < d->length) (void)s3_reader_peek(d->reader, &next);
+    if (d->reader.blobs) sherd_blob_reader_renew(d->reader.blobs);
 }
 
 static void fini(struct s3_request *r)
 {
     struct download *d = r->state;
 
-    s3_reader_free(d->reader);
+    s3_reader_close(&d->reader);
     s3_object_fini(&d->object);
 }
 

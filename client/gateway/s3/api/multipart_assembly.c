@@ -134,7 +134,7 @@ enum s3_error s3_assembly_end(struct s3_assembly *a)
 {
     if (a->matched < a->count) return S3_INVALID_PART;
     if (a->has_small_part) return S3_ENTITY_TOO_SMALL;
-    if (a->size > S3_OBJECT_MAX) return S3_ENTITY_TOO_LARGE;
+    if (a->size > SHERD_LARGE_MAX) return S3_ENTITY_TOO_LARGE;
     if (a->manifest.has_failed) return S3_SLOW_DOWN;
     if (a->whole.algorithm == S3_ALGORITHM_NONE) return S3_OK;
 

@@ -48,6 +48,7 @@ void s3_object_read(struct s3_request *r, struct s3_object *object, s3_step_fn *
     object->read.kind = SHERD_OP_GET;
     object->read.ns = object->place.ns;
     object->read.key = s3_key_head(&object->key, object->place.bucket, object->place.key);
+    object->read.tell_deletion = true; /* so that a transaction can expect it */
     object->read.done = on_read;
     object->read.context = object;
     s3_request_await(r, sherd_submit(r->client, &object->read));

@@ -33,13 +33,14 @@ bool s3_draft_open(struct s3_draft *d, uint64_t size)
 {
     struct s3_request *r = d->request;
 
-    if (size > S3_OBJECT_MAX)
+    if (size > SHERD_LARGE_MAX)
         return s3_fail_with(r, S3_ENTITY_TOO_LARGE, "The limit for an object is 1 TiB.");
     if (!s3_request_hold(r, MIN(size, S3_WRITER_BYTES))) return false;
     d->head.size = size;
     if (size <= S3_INLINE_MAX)
         return gateway_buffer_reserve(&d->bytes, size) || s3_fail_outcome(r, SHERD_NO_MEMORY);
-    if (size <= S3_PIECE_BYTES && !s3_request_hold(r, size)) return false; /* the commit's copy */
+    if (size <= SHERD_PIECE_BYTES && !s3_request_hold(r, size))
+        return false; /* the commit's copy */
     if (!name_blob(d)) return false;
     d->writer = s3_writer_new(&d->commit.place, d->head.group, s3_head_blob(&d->head, 0), true);
     return d->writer || s3_fail_outcome(r, SHERD_NO_MEMORY);
@@ -79,6 +80,10 @@ static void on_committed(struct s3_commit *commit, enum sherd_outcome outcome)
 
     if (commit->refusal == S3_COMMIT_CONTENDED && commit->piece.size > 0) {
         store_pieces(d); /* under a claim after all, so that further races are cheap to lose */
+        return;
+    }
+    if (commit->source && commit->refusal == S3_COMMIT_CONSUMED_GONE) {
+        d->on_source_gone(d->request);
         return;
     }
     if (outcome != SHERD_OK) {

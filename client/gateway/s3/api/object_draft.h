@@ -12,7 +12,8 @@
 struct s3_draft {
     struct s3_head head;
     struct s3_commit commit;
-    struct s3_writer *writer; /* NULL if the object is inline */
+    struct s3_writer *writer;   /* NULL if the object is inline */
+    s3_step_fn *on_source_gone; /* if the commit has a source; nothing was published */
 
     /* For object_draft.c. */
     struct s3_request *request;

@@ -1,7 +1,7 @@
 /* upload_record.h - the ids of multipart uploads, and the records of uploads and of their parts.
  *
  * An upload's record never changes. It exists until a transaction completes or aborts the upload,
- * and claims its group. The collector then deletes the records of the parts. */
+ * and claims its group. The servers then delete the records of the parts. */
 #ifndef SHERD_CLIENT_GATEWAY_S3_API_UPLOAD_RECORD_H
 #define SHERD_CLIENT_GATEWAY_S3_API_UPLOAD_RECORD_H
 

@@ -52,7 +52,7 @@ static void repeat(struct s3_commit *c)
 
 static bool is_alone(const struct s3_commit *c)
 {
-    return c->piece.size == 0 && c->consumed.size == 0 && !c->tidied;
+    return c->piece.size == 0 && c->consumed.size == 0 && !c->tidied && !c->source;
 }
 
 static bool has_left(const struct s3_commit *c)
@@ -93,7 +93,8 @@ static int write_alone(struct s3_commit *c, const struct sherd_version *expect)
 static void on_consumed_read(struct sherd_op *op)
 {
     struct s3_commit *c = op->context;
-    struct sherd_version found = op->result.version, wanted = c->consumed_version;
+    struct sherd_version found = op->result.version;
+    struct sherd_version wanted = c->source ? c->source->result.version : c->consumed_version;
 
     if (op->outcome != SHERD_OK && op->outcome != SHERD_NOT_FOUND)
         c->done(c, op->outcome);
@@ -110,11 +111,11 @@ static void on_transacted(struct gateway_errand *errand)
 
     if (c->outcome != SHERD_CONFLICT) {
         c->done(c, c->outcome);
-    } else if (c->consumed.size == 0) {
+    } else if (c->consumed.size == 0 && !c->source) {
         repeat(c);
     } else {
         prepare(c, SHERD_OP_LOOK, on_consumed_read);
-        c->op.key = c->consumed;
+        c->op.key = c->source ? c->source->key : c->consumed;
         check(c, sherd_submit(c->place.client, &c->op));
     }
 }
@@ -132,7 +133,29 @@ static void end_transaction(void *context, enum sherd_outcome outcome)
         on_transacted(&c->job.errand);
 }
 
-/* c->op is the read of the old head. */
+static int write_reference(struct s3_commit *c, enum sherd_op_kind kind, struct s3_group group)
+{
+    static const uint8_t format = S3_FORMAT;
+    struct s3_key key;
+
+    return sherd_txn_write(c->txn, &(struct sherd_op){
+                                       .kind = kind,
+                                       .ns = c->place.ns,
+                                       .key = s3_key_reference(&key, group, s3_key_view(&c->key)),
+                                       .value = {&format, kind == SHERD_OP_SET}
+    });
+}
+
+static int free_replaced(struct s3_commit *c)
+{
+    struct s3_place owner = c->place;
+    bool is_copy = s3_key_parse_head(s3_key_view(&c->original), &owner.bucket, &owner.key);
+    int rc = is_copy ? write_reference(c, SHERD_OP_DELETE, c->replaced) : 0;
+
+    return rc < 0 ? rc : s3_txn_claim(c->txn, is_copy ? &owner : &c->place, c->replaced, c->now_ms);
+}
+
+/* c->op is the read of the old head. Of two writes of one reference, the later counts. */
 static void submit_transaction(struct gateway_errand *errand, struct sherd_client *client)
 {
     struct s3_commit *c = errand->context;
@@ -150,18 +173,23 @@ static void submit_transaction(struct gateway_errand *errand, struct sherd_clien
     if (rc == 0 && c->consumed.size > 0)
         rc = s3_txn_consume(c->txn, c->place.ns, c->consumed, c->consumed_version);
     if (rc == 0 && c->tidied) rc = s3_txn_claim(c->txn, &c->place, *c->tidied, c->now_ms);
-    if (rc == 0 && c->frees_group)
-        rc = s3_txn_claim(c->txn, &c->place, c->replaced, c->now_ms + S3_CLAIM_MS);
+    if (rc == 0 && c->frees_group) rc = free_replaced(c);
+    if (rc == 0 && c->source) rc = sherd_txn_expect(c->txn, c->source);
+    if (rc == 0 && c->source) rc = write_reference(c, SHERD_OP_SET, c->shared);
     if (rc == 0) rc = sherd_txn_submit(c->txn, end_transaction, c);
     if (rc < 0) end_transaction(c, outcome_of(rc));
 }
 
-/* `replaced` is the group of the old head, if it has one. A piece is coded in a bulk thread. */
-static void transact(struct s3_commit *c, const struct s3_group *replaced)
+/* `replaced` is the old head, if its group is to be freed. A piece is coded in a bulk thread. */
+static void transact(struct s3_commit *c, const struct s3_head *replaced)
 {
     c->now_ms = sherd_now_ms(c->place.client);
     c->frees_group = replaced != NULL;
-    if (replaced) c->replaced = *replaced;
+    c->original.size = 0;
+    if (replaced) {
+        c->replaced = replaced->group;
+        s3_key_add(&c->original, replaced->original.data, replaced->original.size);
+    }
     c->job = (struct gateway_bulk_job){
         .errand = {.done = on_transacted, .context = c},
         .run = submit_transaction,
@@ -187,7 +215,7 @@ static void decide(struct s3_commit *c, const struct s3_head *old, struct sherd_
     else if (c->kept && !(old && s3_head_has_group(old, *c->kept)))
         refuse(c, S3_COMMIT_CONTENDED);
     else if (frees_blobs || !is_alone(c))
-        transact(c, frees_blobs ? &old->group : NULL);
+        transact(c, frees_blobs ? old : NULL);
     else if (!old && c->head.size == 0)
         c->done(c, SHERD_OK);
     else

@@ -1,6 +1,6 @@
 /* commit.h - writes or removes the head of an object, atomically with its conditions.
  *
- * If the head that goes names blobs, the same transaction claims them for the collector. A commit
+ * If the head that goes names blobs, the same transaction claims them for the servers. A commit
  * that loses a race against another writer is repeated. One that ends UNCERTAIN never is. */
 #ifndef SHERD_CLIENT_GATEWAY_S3_STORE_COMMIT_H
 #define SHERD_CLIENT_GATEWAY_S3_STORE_COMMIT_H
@@ -13,7 +13,7 @@ enum s3_commit_refusal {
     S3_COMMIT_NOT_REFUSED,
     S3_COMMIT_PRECONDITION,  /* If-Match or If-None-Match does not hold */
     S3_COMMIT_NO_OBJECT,     /* there is If-Match, but no object */
-    S3_COMMIT_CONSUMED_GONE, /* `consumed` has changed or is gone */
+    S3_COMMIT_CONSUMED_GONE, /* `consumed` or `source` has changed or is gone */
     S3_COMMIT_CONTENDED,     /* other writers were faster again and again */
 };
 
@@ -41,6 +41,10 @@ struct s3_commit {
     /* If not NULL, the new head names the same blobs as the present one, which must have this
      * group. Otherwise the commit is refused as contended. */
     const struct s3_group *kept;
+    /* If not NULL, the new head is a copy that shares the group `shared` with the head which this
+     * GET has found. That head must still be there. */
+    const struct sherd_op *source;
+    struct s3_group shared;
 
     /* Called once, never from within s3_commit_submit(), and may free the commit. After CONFLICT,
      * `refusal` says why. BAD_VALUE: the present head has an unknown format. */
@@ -59,6 +63,7 @@ struct s3_commit {
     uint64_t now_ms;
     bool frees_group;
     struct s3_group replaced;
+    struct s3_key original; /* of the head that goes, if that is a copy */
     enum sherd_outcome outcome;
 };
 

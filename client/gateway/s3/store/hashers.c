@@ -1,7 +1,7 @@
 #include "client/gateway/s3/store/hashers.h"
 
 #include <pthread.h>
-#include <sherd/piece.h>
+#include <sherd/blob.h>
 #include <stdlib.h>
 #include <sys/param.h>
 

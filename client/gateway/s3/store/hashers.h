@@ -14,7 +14,7 @@
 struct s3_hash_job {
     struct gateway_errand errand;
     struct s3_hash *hash;
-    const uint8_t *blocks; /* with their checks, as in sherd/piece.h */
+    const uint8_t *blocks; /* with their checks, as in sherd/blob.h */
     size_t size;           /* without those */
     bool is_urgent;
 

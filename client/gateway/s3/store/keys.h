@@ -4,6 +4,8 @@
 
 #include "client/s3/keys.h"
 
+enum { S3_PIECE_TIMEOUT_MS = 15000 };
+
 /* An object's name, and the way to it. */
 struct s3_place {
     struct sherd_client *client;
@@ -15,5 +17,8 @@ struct s3_place {
 
 struct s3_group s3_group_random(void);
 uint64_t s3_blob_random_id(void);
+
+void s3_piece_name(struct s3_group group, uint64_t blob, uint32_t index,
+                   struct sherd_piece_key *out);
 
 #endif

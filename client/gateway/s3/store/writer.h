@@ -1,8 +1,8 @@
-/* writer.h - stores one blob as it streams in, with several pieces in flight, under a claim. Other
- * threads hash, code and send its pieces.
+/* writer.h - has the library store one blob as it streams in (sherd/blob.h), and the hashers hash
+ * its pieces.
  *
- * Nobody sees the blob until a transaction names it and consumes the claim. Otherwise the collector
- * frees it. No outcome is UNCERTAIN, because a blob that is not published changes nothing. CONFLICT
+ * Nobody sees the blob until a transaction names it and consumes the claim. Otherwise the servers
+ * free it. No outcome is UNCERTAIN, because a blob that is not published changes nothing. CONFLICT
  * means that the writer paused for so long that its claim was taken. */
 #ifndef SHERD_CLIENT_GATEWAY_S3_STORE_WRITER_H
 #define SHERD_CLIENT_GATEWAY_S3_STORE_WRITER_H
@@ -11,10 +11,9 @@
 
 #include "client/gateway/s3/auth/hash.h"
 #include "client/gateway/s3/store/head.h"
-#include "client/gateway/s3/store/pieces.h"
 
 /* That a writer holds at most, beside its share of the process's budget. */
-enum { S3_WRITER_BYTES = (S3_WINDOW_MIN + 1) * S3_PIECE_BYTES };
+enum { S3_WRITER_BYTES = (SHERD_WINDOW_PIECES + 1) * SHERD_PIECE_BYTES };
 
 struct s3_writer;
 

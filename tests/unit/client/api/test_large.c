@@ -206,7 +206,7 @@ static void who_gives_up_leaves_nothing_under_way(void **state)
     struct sherd_upload *u = begin(f, "key", 0);
 
     stall_writes(f);
-    add(u, bytes, SIZE);
+    add(u, bytes, SHERD_VALUE_MAX + 1);
     assert_int_equal(sherd_engine_pool(sherd_client_engine(f->client))->active_runs, 2);
     sherd_put_end(u);
     assert_int_equal(sherd_engine_pool(sherd_client_engine(f->client))->active_runs, 0);
@@ -224,8 +224,8 @@ static void a_chunk_that_starts_late_is_waited_for_only_until_then(void **state)
     add(u, bytes, SHERD_VALUE_MAX);
     assert_true(sherd_poll(f->client, 0) >= 0); /* the pace's period is the present one */
     sherd_pace_take(&sherd_engine_flow(e)->in_flight, SHERD_PACE_BYTES);
-    add(u, bytes, 1); /* only now is it a chunk */
-    assert_int_equal(sherd_engine_pool(e)->active_runs, 1);
+    add(u, bytes, 1); /* only now are they chunks */
+    assert_int_equal(sherd_engine_pool(e)->active_runs, 2);
     sherd_put_end(u);
     free(bytes);
 }
@@ -361,7 +361,7 @@ static void a_chunk_may_be_gone(void **state)
     put(f, "key", bytes, SIZE);
     delete_chunk(f, "key", 1);
     struct sherd_download *d = open_value(f, "key", SIZE);
-    sherd_get_seek(d, SHERD_VALUE_MAX);
+    sherd_get_seek(d, SHERD_CHUNK_BYTES);
     assert_int_equal(read_a_byte(d), SHERD_LOST);
     assert_int_equal(set(f, "key", TEXT("new")), SHERD_OK);
     assert_int_equal(read_a_byte(d), SHERD_CONFLICT);
@@ -438,7 +438,7 @@ static void a_look_of_a_server_keeps_nothing_in_a_cache(void **state)
 }
 
 /* Bytes of an upload by which its first chunks have been answered. */
-enum { EARLY = (SHERD_CHUNKS_AHEAD - 1) * SHERD_VALUE_MAX + SIZE };
+enum { EARLY = 4 * SHERD_VALUE_MAX + SIZE };
 
 static void it_is_as_safe_as_its_weakest_chunk(void **state)
 {
@@ -584,6 +584,101 @@ static void a_commit_that_finds_no_room_is_tried_again(void **state)
     free(bytes);
 }
 
+static void pass_minutes(struct fixture *f, unsigned minutes)
+{
+    uint64_t then_ms = sherd_now_ms(f->client) + minutes * UINT64_C(59000);
+
+    for (unsigned i = 0; i < f->cluster->n; i++)
+        f->cluster->ahead_ms[i] += minutes * INT64_C(60000);
+    POLL_UNTIL(sherd_client_engine(f->client), sherd_now_ms(f->client) >= then_ms);
+}
+
+static enum sherd_outcome add_nothing(struct sherd_upload *u)
+{
+    enum sherd_outcome outcome = SHERD_LOST;
+
+    assert_int_equal(sherd_put_write(u, (struct sherd_bytes){0}, &outcome), 0);
+    return outcome;
+}
+
+static void it_may_take_any_time(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(SIZE);
+    struct sherd_upload *u = begin(f, "key", 0);
+    struct sherd_op op;
+
+    add(u, bytes, SIZE - 1);
+    for (unsigned i = 0; i < 3; i++) {
+        pass_minutes(f, 5);
+        assert_int_equal(add_nothing(u), SHERD_OK);
+    }
+    add(u, bytes + SIZE - 1, 1);
+    assert_int_equal(sherd_put_commit(u, &op), 0);
+    assert_int_equal(op.outcome, SHERD_OK);
+    sherd_put_end(u);
+    struct sherd_download *d = open_value(f, "key", SIZE);
+    check_taken(d, bytes, SIZE);
+    sherd_get_end(d);
+    free(bytes);
+}
+
+/* The servers may have freed its chunks. The first upload has only its stamp, the second a claim.
+ */
+static void but_must_not_pause_for_too_long(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(SIZE);
+    struct sherd_op op;
+
+    assert_int_equal(set(f, "key", TEXT("old")), SHERD_OK);
+    for (unsigned renewals = 0; renewals < 2; renewals++) {
+        struct sherd_upload *u = begin(f, "key", 0);
+
+        add(u, bytes, SIZE);
+        if (renewals > 0) pass_minutes(f, 1);
+        assert_int_equal(add_nothing(u), SHERD_OK);
+        pass_minutes(f, 7);
+        assert_int_equal(sherd_put_commit(u, &op), 0);
+        assert_int_equal(op.outcome, SHERD_TIMEOUT);
+        sherd_put_end(u);
+        check_value(f, "key", TEXT("old"));
+    }
+    free(bytes);
+}
+
+static void run_inner(struct fixture *f, struct sherd_op op)
+{
+    assert_int_equal(sherd_client_run_inner(f->client, &op), 0);
+    assert_int_equal(op.outcome, SHERD_OK);
+}
+
+/* As earlier releases wrote it: in chunks of 4 MiB without checks. */
+static void a_value_in_plain_chunks_is_read(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(SIZE), key[SHERD_KEY_BYTES_MAX];
+    struct sherd_chunk chunk = {.stamp = 7 << 16, .client = 5, .owner = TEXT("film")};
+
+    for (size_t at = 0; at < SIZE; at += SHERD_VALUE_MAX, chunk.index++) {
+        size_t size = SIZE - at < SHERD_VALUE_MAX ? SIZE - at : SHERD_VALUE_MAX;
+
+        run_inner(f, (struct sherd_op){.kind = SHERD_OP_SET,
+                                       .key = {key, sherd_chunk_key(&chunk, key)},
+                                       .value = {bytes + at, size}});
+    }
+    run_inner(f, (struct sherd_op){.kind = SHERD_OP_JOIN,
+                                   .key = chunk.owner,
+                                   .large = chunk.stamp,
+                                   .delta = 5,
+                                   .number = SIZE});
+    struct sherd_download *d = open_value(f, "film", SIZE);
+    check_from(d, 0, bytes, SIZE);
+    check_from(d, SHERD_VALUE_MAX - 1, bytes + SHERD_VALUE_MAX - 1, SIZE - SHERD_VALUE_MAX + 1);
+    sherd_get_end(d);
+    free(bytes);
+}
+
 static void limits(void **state)
 {
     struct fixture *f = *state;
@@ -628,6 +723,9 @@ int main(void)
         ON_CLUSTER(a_second_commit_has_chunks_of_its_own),
         ON_CLUSTER(a_second_commit_changes_nothing_if_the_chunks_are_gone),
         ON_CLUSTER(a_commit_that_finds_no_room_is_tried_again),
+        ON_CLUSTER(it_may_take_any_time),
+        ON_CLUSTER(but_must_not_pause_for_too_long),
+        ON_CLUSTER(a_value_in_plain_chunks_is_read),
         ON_CLUSTER(limits),
     };
 

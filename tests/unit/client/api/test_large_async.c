@@ -290,7 +290,7 @@ static void a_download_may_be_ended_at_any_time(void **state)
     d = open_large(f, "key");
     assert_int_equal(sherd_get_submit(d, &part, end_download, &d), 0);
     POLL_UNTIL(engine_of(f), d == NULL);
-    assert_int_equal(part.size, SHERD_VALUE_MAX);
+    assert_in_range(part.size, 1, SHERD_VALUE_MAX);
     sherd_value_fini(&part);
     wait_until_idle(f);
 }

@@ -49,11 +49,32 @@ static void a_plain_value_pays_nothing_for_them(void **)
     assert_int_equal(sherd_meta_extension_size(&(struct sherd_meta){.attributes_size = 1}), 2);
 }
 
+static void sizes_up_to_a_tebibyte_are_kept(void **)
+{
+    const uint64_t sizes[] = {1, SHERD_GIB, SHERD_GIB + 1, UINT64_C(1) << 32,
+                              SHERD_LARGE_BYTES_MAX};
+
+    for (size_t i = 0; i < sizeof(sizes) / sizeof(*sizes); i++) {
+        struct sherd_meta meta = {.attributes_size = 1}, got;
+        uint8_t bytes[SHERD_META_EXTENSION_BYTES_MAX];
+
+        sherd_meta_set_value_size(&meta, sizes[i]);
+        assert_int_equal(sherd_meta_has_fields(&meta), sizes[i] > SHERD_GIB);
+
+        size_t size = (size_t)(sherd_meta_put_extension(bytes, &meta) - bytes);
+
+        assert_int_equal(size, sherd_meta_extension_size(&meta));
+        assert_int_equal(read_extension((struct sherd_bytes){bytes, size}, &got), KNOWN);
+        got.size = meta.size;
+        assert_int_equal(sherd_meta_value_size(&got), sizes[i]);
+    }
+}
+
 static void an_unknown_tag_is_skipped(void **)
 {
     struct sherd_meta got;
 
-    assert_int_equal(read_extension(BYTES(0, 0x80, 9, 2, 1, 3, 4, 0, 99, 2, 'x', 'y'), &got),
+    assert_int_equal(read_extension(BYTES(0, 0x80, 9, 2, 1, 3, 50, 0, 99, 2, 'x', 'y'), &got),
                      SKIPPED);
     assert_true(got.k == 3 && got.left_out == 0 && got.flags == 0);
 }
@@ -82,6 +103,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(fields_have_these_bytes),
         cmocka_unit_test(a_plain_value_pays_nothing_for_them),
+        cmocka_unit_test(sizes_up_to_a_tebibyte_are_kept),
         cmocka_unit_test(an_unknown_tag_is_skipped),
         cmocka_unit_test(malformed_fields_are_refused),
     };

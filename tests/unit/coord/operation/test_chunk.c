@@ -30,7 +30,8 @@ static void a_key_says_what_it_is_of(void **state)
         assert_int_equal(got.owner.size, size);
         assert_memory_equal(got.owner.data, owner, size);
     }
-    assert_int_equal(sherd_chunk_before(chunk.stamp), UINT64_C(0x123456789abc0000));
+    assert_int_equal(sherd_chunk_count(chunk.stamp, (8 << 20) + 1), 3);
+    assert_int_equal(sherd_chunk_count(chunk.stamp | SHERD_STAMP_CHECKED, (8 << 20) + 1), 5);
 }
 
 static void other_keys_are_none(void **state)

@@ -43,7 +43,7 @@ static void a_full_table_renews_leases_but_takes_no_new_ones(void **state)
 static void bad_bodies_are_refused(void **state)
 {
     const struct sherd_lease too_long = {1, SHERD_LEASE_MS + 1};
-    const struct sherd_upload_name too_large = {STAMP, CLIENT, 257};
+    const struct sherd_upload_name too_large = {STAMP, CLIENT, (1 << 18) + 1};
     uint8_t body[SHERD_UPLOAD_NAME_BYTES];
     struct sherd_bytes_reader in = sherd_bytes_read((struct sherd_bytes){body, sizeof(body)});
     struct sherd_lease lease;

@@ -10,7 +10,7 @@
 
 #include "client/engine/holders.h"
 #include "coord/operation/large/chunk.h"
-#include "server/recovery/chunks.h"
+#include "server/recovery/large/leftovers.h"
 #include "tests/support/fake_engine.h"
 
 enum { STAMP = 7 << 16, CLIENT = 5, MINUTE_MS = 60000, PLACES = 4096, NOTED_MS = 120 * MINUTE_MS };
@@ -23,6 +23,7 @@ static struct sherd_jobs jobs;
 static struct sherd_turn now;
 
 static bool is_leased;
+static bool has_claim, has_late_claim; /* the second shows only once the claim's key is shut */
 
 /* The holders answer the question for leases at once. */
 bool sherd_holders_ask(struct sherd_engine *e, const struct sherd_request *request,
@@ -39,7 +40,7 @@ bool sherd_holders_ask(struct sherd_engine *e, const struct sherd_request *reque
 static int set_up(void **state)
 {
     (void)state;
-    is_leased = false;
+    is_leased = has_claim = has_late_claim = false;
     engine = fake_engine_new();
     engine->map = map = fake_map(1, 3);
     map->namespaces.list[map->namespaces.count++] =
@@ -78,6 +79,28 @@ static void start_of(const char owner[4], uint64_t stamp, uint32_t index)
 
 static void start(uint32_t index) { start_of("film", STAMP, index); }
 
+static void answer_for_claims(void)
+{
+    for (size_t i = 0; i < engine->op_count; i++) {
+        struct sherd_op *op = engine->ops[i];
+        struct sherd_chunk chunk;
+
+        if (!op || !sherd_chunk_parse(sherd_key_within(op->key), &chunk) ||
+            chunk.index != SHERD_CHUNK_CLAIM)
+            continue;
+        engine->ops[i] = NULL;
+        has_claim |= has_late_claim && op->kind == SHERD_OP_SHUT;
+        op->outcome = op->kind == SHERD_OP_SHUT || has_claim ? SHERD_OK : SHERD_NOT_FOUND;
+        op->done(op);
+    }
+}
+
+static void finish(enum sherd_outcome outcome)
+{
+    fake_finish(engine, outcome);
+    answer_for_claims();
+}
+
 static struct sherd_op *asked(enum sherd_op_kind kind)
 {
     struct sherd_op *op = fake_op(engine, kind);
@@ -95,7 +118,7 @@ static void find_value(uint64_t stamp)
     op->uploader = CLIENT;
     op->result.version =
         (struct sherd_version){.clock = now.now_ms << 16, .client = CLIENT + 1}; /* touched */
-    fake_finish(engine, SHERD_OK);
+    finish(SHERD_OK);
 }
 
 static void expect_nothing(void)
@@ -130,16 +153,16 @@ static void others_go_a_minute_after_it_was_seen(void **state)
     assert_int_equal(asked(SHERD_OP_SHUT)->large, STAMP);
     start(1); /* one question is enough */
     assert_int_equal(fake_op_count(engine), 1);
-    fake_finish(engine, SHERD_OK);
+    finish(SHERD_OK);
     find_value(0);
     for (unsigned i = 0; i < 2; i++) { /* ... for both */
         asked(SHERD_OP_DELETE);
-        fake_finish(engine, SHERD_OK);
+        finish(SHERD_OK);
     }
     expect_nothing();
     start(2); /* and for those that come later */
     asked(SHERD_OP_DELETE);
-    fake_finish(engine, SHERD_OK);
+    finish(SHERD_OK);
     expect_nothing();
 }
 
@@ -149,7 +172,7 @@ static void those_of_the_future_wait_longer_and_are_shut_now(void **state)
     const uint64_t stamp = (uint64_t)(24 * 60 * MINUTE_MS) << 16;
 
     (void)state;
-    now.wall_ms = MINUTE_MS;
+    engine->time_ms = now.wall_ms = MINUTE_MS;
     for (unsigned minutes = 0; minutes < 8; minutes++) {
         start_of("film", stamp, 0);
         find_value(0);
@@ -159,22 +182,22 @@ static void those_of_the_future_wait_longer_and_are_shut_now(void **state)
     start_of("film", stamp, 0);
     find_value(0);
     assert_int_equal(asked(SHERD_OP_SHUT)->large, now.wall_ms << 16);
-    fake_finish(engine, SHERD_OK);
+    finish(SHERD_OK);
     find_value(0);
     asked(SHERD_OP_DELETE);
-    fake_finish(engine, SHERD_OK);
+    finish(SHERD_OK);
 }
 
 static void begin_to_shut_out(void)
 {
     start(0);
     asked(SHERD_OP_LOOK);
-    fake_finish(engine, SHERD_NOT_FOUND);
+    finish(SHERD_NOT_FOUND);
     expect_nothing();
     now.now_ms += MINUTE_MS;
     start(0);
     asked(SHERD_OP_LOOK);
-    fake_finish(engine, SHERD_NOT_FOUND);
+    finish(SHERD_NOT_FOUND);
     asked(SHERD_OP_SHUT);
 }
 
@@ -182,11 +205,11 @@ static void nothing_goes_that_may_come_to_be(void **state)
 {
     (void)state;
     begin_to_shut_out();
-    fake_finish(engine, SHERD_NO_QUORUM);
+    finish(SHERD_NO_QUORUM);
     expect_nothing();
     start(0);
     asked(SHERD_OP_LOOK);
-    fake_finish(engine, SHERD_NO_QUORUM); /* nobody knows */
+    finish(SHERD_NO_QUORUM); /* nobody knows */
     expect_nothing();
 }
 
@@ -197,10 +220,37 @@ static void it_may_come_to_be_while_it_is_shut_out(void **state)
     for (uint32_t i = 1; i < 32; i++)
         start(i);
     assert_false(sherd_chunks_have_room(chunks)); /* they wait */
-    fake_finish(engine, SHERD_OK);
+    finish(SHERD_OK);
     find_value(STAMP);
     expect_nothing();
     begin_to_shut_out(); /* its readers have their minute from when it is replaced */
+}
+
+static void a_claim_keeps_them_and_the_key_is_shut_up_to_its_end(void **state)
+{
+    (void)state;
+    has_claim = true;
+    for (unsigned i = 0; i < 100; i++, now.now_ms += MINUTE_MS) {
+        start(0);
+        find_value(0);
+        expect_nothing();
+    }
+    has_claim = false;
+    engine->time_ms = 100 * MINUTE_MS;
+    begin_to_shut_out();
+    assert_int_equal(asked(SHERD_OP_SHUT)->large, engine->time_ms << 16);
+}
+
+static void so_does_a_claim_that_was_on_its_way(void **state)
+{
+    (void)state;
+    has_late_claim = true;
+    for (unsigned i = 0; i < 2; i++, now.now_ms += MINUTE_MS) {
+        start(0);
+        find_value(0);
+        expect_nothing();
+    }
+    assert_true(has_claim);
 }
 
 static void a_lease_keeps_them(void **state)
@@ -208,7 +258,7 @@ static void a_lease_keeps_them(void **state)
     (void)state;
     is_leased = true;
     begin_to_shut_out();
-    fake_finish(engine, SHERD_OK);
+    finish(SHERD_OK);
     find_value(0);
     expect_nothing();
     is_leased = false;
@@ -221,9 +271,9 @@ static void another_key_has_another_upload(void **state)
 {
     (void)state;
     begin_to_shut_out();
-    fake_finish(engine, SHERD_OK);
+    finish(SHERD_OK);
     find_value(0);
-    fake_finish(engine, SHERD_OK);
+    finish(SHERD_OK);
     start_of("song", STAMP, 0);
     asked(SHERD_OP_LOOK);
 }
@@ -267,10 +317,10 @@ static void that_of_a_dead_upload_at_once(void **state)
 {
     (void)state;
     begin_to_shut_out();
-    fake_finish(engine, SHERD_OK);
+    finish(SHERD_OK);
     find_value(0);
     asked(SHERD_OP_DELETE);
-    fake_finish(engine, SHERD_OK);
+    finish(SHERD_OK);
     take_all_places(STORE);
     now.now_ms += MINUTE_MS;
     start_of("film", STAMP + PLACES, 0); /* the last of those has got it */
@@ -321,8 +371,9 @@ static void megabytes_are_shut_one_after_the_other(void **state)
     }
     assert_int_equal(fake_op_count(engine), 1);
     asked(SHERD_OP_SHUT);
-    fake_finish(engine, SHERD_NO_QUORUM);
+    finish(SHERD_NO_QUORUM);
     sherd_jobs_turn(&jobs, now.now_ms, &(struct sherd_signals){0});
+    answer_for_claims();
     assert_memory_equal(asked(SHERD_OP_SHUT)->key.data, "song", 4);
 }
 
@@ -336,6 +387,8 @@ int main(void)
         ALONE(those_of_the_future_wait_longer_and_are_shut_now),
         ALONE(nothing_goes_that_may_come_to_be),
         ALONE(it_may_come_to_be_while_it_is_shut_out),
+        ALONE(a_claim_keeps_them_and_the_key_is_shut_up_to_its_end),
+        ALONE(so_does_a_claim_that_was_on_its_way),
         ALONE(a_lease_keeps_them),
         ALONE(another_key_has_another_upload),
         ALONE(places_come_free_after_hours),

@@ -1,4 +1,4 @@
-/* download.c - a value of any size, read in its order, a few chunks ahead.
+/* download.c - a value of any size: finds its chunks for the reader, and explains a missing one.
  *
  * A call sets the download's stage, and advance() takes it as far as it can go without waiting.
  * The calls that wait run advance() between polls, and sherd_get_submit() from an alarm. */
@@ -7,21 +7,16 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "client/api/download_lease.h"
+#include "client/api/large/chunks.h"
 #include "client/base/clock.h"
 
-enum stage {
-    IDLE,     /* no call is under way */
-    FETCHING, /* the chunk at the position */
-    LOOKING,  /* at the value's entry, because that chunk is gone */
-    REMOVING, /* the entry of a cached value that has lost a chunk */
-};
+enum { STREAM_BYTES = 1 << 20 }; /* who reads so much in order is taken to read all the rest */
 
-/* A chunk on the way, or here. */
-struct fetching {
-    struct sherd_chunk_op get;
-    bool is_asked;
-    uint32_t index;
+enum stage : uint8_t {
+    IDLE,     /* no call is under way */
+    FETCHING, /* the bytes at the position */
+    LOOKING,  /* at the value's entry, because their chunk is gone */
+    REMOVING, /* the entry of a cached value that has lost a chunk */
 };
 
 struct sherd_download {
@@ -31,18 +26,18 @@ struct sherd_download {
     struct sherd_version version;
     struct sherd_chunk name; /* of all chunks, but for the index; no stamp if there are none */
     uint64_t size, at;
+    uint64_t run_start, run_end; /* where it was last sought, and how far it fetches from there */
     uint64_t begun_us;
-    struct sherd_value whole; /* of a value that is not in chunks */
-    struct fetching fetching[SHERD_CHUNKS_AHEAD];
-    struct sherd_download_lease lease;
+    struct sherd_value whole;         /* of a value that is not in chunks */
+    struct sherd_blob_reader *reader; /* of one that is */
 
     /* The call under way. */
     enum stage stage;
-    bool is_second_try;
+    uint64_t wanted;       /* bytes */
     struct sherd_op entry; /* the operation of LOOKING and REMOVING */
     enum sherd_outcome outcome;
     struct sherd_value *part;
-    sherd_done_fn *done; /* NULL if the caller waits */
+    sherd_done_fn *done; /* null if the caller waits */
     void *context;
     struct sherd_alarm alarm;
 
@@ -51,52 +46,44 @@ struct sherd_download {
 
 /* ---- chunks ---- */
 
-static void wake(struct sherd_op *op)
+static void wake(void *context)
 {
-    struct sherd_download *d = op->context;
+    struct sherd_download *d = context;
 
     if (d->done) sherd_engine_set_alarm(d->engine, &d->alarm, 0);
 }
 
-static struct fetching *place_of(struct sherd_download *d, uint64_t index)
+static void on_entry(struct sherd_op *op) { wake(op->context); }
+
+static void locate(void *context, uint64_t offset, struct sherd_piece_site *out)
 {
-    return &d->fetching[index % SHERD_CHUNKS_AHEAD];
+    const struct sherd_download *d = context;
+    uint32_t bytes = sherd_chunk_bytes(d->name.stamp);
+
+    sherd_chunk_name(d->name, (uint32_t)(offset / bytes), &out->key);
+    out->start = offset - offset % bytes;
+    out->size = MIN(d->size - out->start, bytes);
+    out->place = sherd_chunk_place(&d->name) + out->start / SHERD_BLOCK_BYTES;
+    out->is_plain = sherd_stamp_is_plain(d->name.stamp);
 }
 
-static struct fetching *current(struct sherd_download *d)
+/* Nothing is gained by ending within a block, or within a chunk that has no checks. */
+static void aim(struct sherd_download *d, uint64_t size)
 {
-    return place_of(d, d->at / SHERD_VALUE_MAX);
+    uint64_t unit = sherd_stamp_is_plain(d->name.stamp) ? SHERD_VALUE_MAX : SHERD_BLOCK_BYTES;
+
+    if (!d->reader || d->at >= d->size) return;
+    d->run_end = MIN(roundup(d->at + MIN(size, d->size - d->at), unit), d->size);
+    sherd_blob_reader_aim(d->reader, d->at, d->run_end);
 }
 
-/* One that is still on the way is let go of: its answer is for nobody. */
-static void drop(struct sherd_download *d, struct fetching *f)
+/* A read after a seek fetches only its own bytes. Each further one in order fetches more ahead. */
+static void aim_ahead(struct sherd_download *d)
 {
-    sherd_chunks_forget(d->engine, &f->get.op);
-    sherd_value_fini(&f->get.op.result);
-    f->is_asked = false;
-}
+    uint64_t run = d->at - d->run_start, size = MAX(d->wanted, 2 * run);
 
-static void ask(struct sherd_download *d, uint32_t index)
-{
-    const struct sherd_op get = {.kind = SHERD_OP_GET, .ns = d->ns, .done = wake, .context = d};
-    struct fetching *f = place_of(d, index);
-    struct sherd_chunk chunk = d->name;
-
-    if (f->is_asked && f->index == index) return;
-    drop(d, f);
-    chunk.index = f->index = index;
-    f->is_asked = true;
-    sherd_chunk_op_submit(&f->get, d->engine, &get, &chunk);
-}
-
-/* Asks for the chunk at the position and some after it. */
-static void ask_ahead(struct sherd_download *d)
-{
-    uint32_t first = (uint32_t)(d->at / SHERD_VALUE_MAX);
-    uint32_t last = (uint32_t)((d->size - 1) / SHERD_VALUE_MAX);
-
-    for (uint32_t i = first; i <= last && i - first < SHERD_CHUNKS_AHEAD; i++)
-        ask(d, i);
+    if (d->at < d->run_end) return;
+    aim(d, MAX(run, d->wanted) > STREAM_BYTES ? UINT64_MAX : size);
 }
 
 /* ---- the steps; each returns false if it has to wait ---- */
@@ -113,7 +100,7 @@ static void ask_entry(struct sherd_download *d, enum sherd_op_kind kind, enum st
                                  .ns = d->ns,
                                  .key = d->name.owner,
                                  .skip_origin = true,
-                                 .done = wake,
+                                 .done = on_entry,
                                  .context = d};
     if (kind == SHERD_OP_REMOVE) {
         d->entry.expect = d->version;
@@ -133,28 +120,21 @@ static bool writes_to_origin(const struct sherd_download *d)
 
 static bool fetch(struct sherd_download *d)
 {
-    struct fetching *f = current(d);
-    enum sherd_outcome outcome;
+    struct sherd_bytes next;
 
-    if (d->at >= d->size || d->name.stamp == 0) {
+    if (d->at >= d->size || !d->reader) {
         end_with(d, SHERD_OK);
         return true;
     }
-    ask_ahead(d);
-    if (f->get.op.internal) return false;
-    outcome = f->get.op.outcome;
-    if (outcome == SHERD_OK) {
-        uint64_t size = MIN(d->size - (uint64_t)f->index * SHERD_VALUE_MAX, SHERD_VALUE_MAX);
+    aim_ahead(d);
 
-        end_with(d, f->get.op.result.size == size ? SHERD_OK : SHERD_LOST);
-        return true;
-    }
-    drop(d, f); /* it is asked for again when it is read again */
+    enum sherd_outcome outcome = sherd_blob_reader_peek(d->reader, &next);
+
+    if (outcome == SHERD_OK && next.size == 0) return false;
     if (outcome == SHERD_NOT_FOUND || (outcome == SHERD_LOST && writes_to_origin(d)))
         ask_entry(d, SHERD_OP_LOOK, LOOKING);
-    else if (d->is_second_try)
+    else
         end_with(d, outcome);
-    d->is_second_try = true; /* the first may have timed out while the caller did not poll */
     return true;
 }
 
@@ -215,25 +195,22 @@ static bool advance(struct sherd_download *d)
 
 /* ---- calls ---- */
 
-static int begin_call(struct sherd_download *d)
+static int begin_call(struct sherd_download *d, uint64_t wanted)
 {
     if (d->stage != IDLE) return -EBUSY;
     d->stage = FETCHING;
-    d->is_second_try = false;
-    sherd_download_lease_renew(&d->lease);
+    d->wanted = wanted;
     return 0;
 }
 
-static int wait_for_bytes(struct sherd_download *d, enum sherd_outcome *outcome)
+static int wait_for_bytes(struct sherd_download *d, uint64_t wanted, enum sherd_outcome *outcome)
 {
-    int rc = begin_call(d);
+    int rc = begin_call(d, wanted);
 
     *outcome = SHERD_OK;
     if (rc < 0) return rc;
     while (rc >= 0 && !advance(d))
         rc = sherd_engine_poll(d->engine, -1);
-    /* The requests for the next chunks leave now, whatever the caller does next. */
-    if (rc >= 0 && d->name.stamp != 0 && d->at < d->size) rc = sherd_engine_poll(d->engine, 0);
     if (rc >= 0) {
         *outcome = d->outcome;
         return 0;
@@ -243,34 +220,37 @@ static int wait_for_bytes(struct sherd_download *d, enum sherd_outcome *outcome)
     return rc;
 }
 
-/* The bytes from the position to the end of their chunk, after a call that ended with OK. */
-static struct sherd_bytes bytes_at_hand(struct sherd_download *d)
+/* The requests for the next chunks leave now, whatever the caller does next. A failure shows in the
+ * next call. */
+static void see_off(struct sherd_download *d)
 {
-    const struct sherd_value *from = d->name.stamp != 0 ? &current(d)->get.op.result : &d->whole;
-    size_t before = (size_t)(d->at % SHERD_VALUE_MAX);
-
-    if (d->at >= d->size) return (struct sherd_bytes){NULL, 0};
-    return (struct sherd_bytes){(const uint8_t *)from->data + before, from->size - before};
+    if (d->reader && d->at < d->size) (void)sherd_engine_poll(d->engine, 0);
 }
 
-/* Moves the bytes at hand into *part. Returns 0 or -ENOMEM. */
+size_t sherd_get_copy(struct sherd_download *d, void *buffer, size_t size)
+{
+    if (d->at >= d->size || size == 0) return 0;
+    if (d->reader) {
+        sherd_blob_reader_renew(d->reader);
+        size = sherd_blob_reader_copy(d->reader, buffer, size);
+    } else {
+        size = MIN(size, d->size - d->at);
+        memcpy(buffer, (const uint8_t *)d->whole.data + d->at, size);
+    }
+    d->at += size;
+    return size;
+}
+
+/* Copies the bytes at hand into *part. Returns 0 or -ENOMEM. */
 static int hand_over(struct sherd_download *d, struct sherd_value *part)
 {
-    struct fetching *f = current(d);
-    struct sherd_bytes bytes = bytes_at_hand(d);
+    if (d->at >= d->size) return 0;
 
-    if (bytes.size == 0) return 0;
-    if (bytes.data == f->get.op.result.data) {
-        part->data = f->get.op.result.data;
-        f->get.op.result.data = NULL;
-        drop(d, f);
-    } else { /* the rest of a chunk; or a small value, which stays for a caller that seeks back */
-        part->data = malloc(bytes.size);
-        if (!part->data) return -ENOMEM;
-        memcpy(part->data, bytes.data, bytes.size);
-    }
-    part->size = bytes.size;
-    d->at += bytes.size;
+    size_t size = d->reader ? MIN(d->run_end - d->at, SHERD_PIECE_BYTES) : d->size - d->at;
+
+    part->data = malloc(size);
+    if (!part->data) return -ENOMEM;
+    part->size = sherd_get_copy(d, part->data, size);
     return 0;
 }
 
@@ -280,10 +260,26 @@ static void ring(void *context)
     sherd_done_fn *done = d->done;
 
     if (!advance(d)) return;
-    *d->part = (struct sherd_value){.version = d->version};
-    if (d->outcome == SHERD_OK && hand_over(d, d->part) < 0) d->outcome = SHERD_NO_MEMORY;
-    d->done = NULL;
+    if (d->part) *d->part = (struct sherd_value){.version = d->version};
+    if (d->part && d->outcome == SHERD_OK && hand_over(d, d->part) < 0)
+        d->outcome = SHERD_NO_MEMORY;
+    d->done = nullptr;
     done(d->context, d->outcome);
+}
+
+static bool open_reader(struct sherd_download *d)
+{
+    struct sherd_piece_key first;
+
+    sherd_chunk_name(d->name, 0, &first);
+    d->reader = sherd_blob_reader_new(d->client, &(struct sherd_blob_source){
+                                                     .ns = d->ns,
+                                                     .locate = locate,
+                                                     .lease_key = {first.data, first.size},
+                                                     .wake = wake,
+                                                     .context = d
+    });
+    return d->reader != nullptr;
 }
 
 static int new_download(struct sherd_client *c, const struct sherd_op *read,
@@ -303,7 +299,10 @@ static int new_download(struct sherd_client *c, const struct sherd_op *read,
     d->size = read->size;
     d->begun_us = sherd_clock_now_us();
     d->alarm = (struct sherd_alarm){.ring = ring, .context = d};
-    if (d->name.stamp != 0) sherd_download_lease_init(&d->lease, c, d->ns, &d->name);
+    if (d->name.stamp != 0 && !open_reader(d)) {
+        free(d);
+        return -ENOMEM;
+    }
     *out = d;
     return 0;
 }
@@ -343,55 +342,62 @@ int sherd_get_begin(struct sherd_client *c, struct sherd_bytes key, struct sherd
     }
     (*out)->begun_us = begun_us;
     (*out)->whole = (struct sherd_value){.data = look->result.data, .size = look->result.size};
-    look->result.data = NULL; /* a look brings no bytes; the attributes are the caller's */
+    look->result.data = nullptr; /* a look brings no bytes; the attributes are the caller's */
     look->result.size = 0;
     return 0;
 }
 
 void sherd_get_seek(struct sherd_download *d, uint64_t at)
 {
-    d->at = at;
-    if (d->done) sherd_engine_set_alarm(d->engine, &d->alarm, 0);
+    if (at == d->at) return;
+    d->at = d->run_start = d->run_end = at;
+    if (d->reader) sherd_blob_reader_aim(d->reader, at, at);
+    wake(d);
 }
 
-void sherd_get_renew(struct sherd_download *d) { sherd_download_lease_renew(&d->lease); }
+void sherd_get_expect(struct sherd_download *d, uint64_t size) { aim(d, size); }
+
+void sherd_get_renew(struct sherd_download *d)
+{
+    if (d->reader) sherd_blob_reader_renew(d->reader);
+}
 
 int sherd_get_submit(struct sherd_download *d, struct sherd_value *part, sherd_done_fn *done,
                      void *context)
 {
-    int rc = done && part ? begin_call(d) : -EINVAL;
+    int rc = done ? begin_call(d, UINT64_MAX) : -EINVAL;
 
     if (rc < 0) return rc;
     d->part = part;
     d->done = done;
     d->context = context;
-    sherd_engine_set_alarm(d->engine, &d->alarm, 0);
+    wake(d);
     return 0;
 }
 
 int sherd_get_read(struct sherd_download *d, void *buffer, size_t size, size_t *got,
                    enum sherd_outcome *outcome)
 {
-    struct sherd_bytes bytes;
     int rc = 0;
 
     *got = 0;
     *outcome = SHERD_OK;
-    if (size > 0) rc = wait_for_bytes(d, outcome);
+    if (size > 0) rc = wait_for_bytes(d, size, outcome);
     if (size == 0 || rc < 0 || *outcome != SHERD_OK) return rc;
-    bytes = bytes_at_hand(d);
-    *got = MIN(size, bytes.size);
-    if (*got > 0) memcpy(buffer, bytes.data, *got);
-    d->at += *got;
+    *got = sherd_get_copy(d, buffer, size);
+    see_off(d);
     return 0;
 }
 
 int sherd_get_take(struct sherd_download *d, struct sherd_value *part, enum sherd_outcome *outcome)
 {
-    int rc = wait_for_bytes(d, outcome);
+    int rc = wait_for_bytes(d, UINT64_MAX, outcome);
 
     *part = (struct sherd_value){.version = d->version};
-    return rc < 0 || *outcome != SHERD_OK ? rc : hand_over(d, part);
+    if (rc < 0 || *outcome != SHERD_OK) return rc;
+    rc = hand_over(d, part);
+    see_off(d);
+    return rc;
 }
 
 void sherd_get_end(struct sherd_download *d)
@@ -403,9 +409,7 @@ void sherd_get_end(struct sherd_download *d)
     }
     sherd_engine_cancel_alarm(d->engine, &d->alarm);
     sherd_chunks_forget(d->engine, &d->entry);
-    for (unsigned i = 0; i < SHERD_CHUNKS_AHEAD; i++)
-        drop(d, &d->fetching[i]);
-    sherd_download_lease_fini(&d->lease);
+    sherd_blob_reader_free(d->reader);
     sherd_value_fini(&d->whole);
     free(d);
 }

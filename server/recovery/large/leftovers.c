@@ -1,14 +1,15 @@
-#include "server/recovery/chunks.h"
+#include "server/recovery/large/leftovers.h"
 
 #include <errno.h>
 #include <sherd/ecc.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "client/engine/holders.h"
 #include "coord/map/namespace.h"
 #include "coord/operation/large/chunk.h"
 #include "server/common/upload_stamp.h"
+#include "server/recovery/large/disposal.h"
 
 enum {
     CHECKS_MAX = 32,
@@ -22,9 +23,19 @@ enum {
  * client gives up by its own, and nodes refuse what it sent before as ahead or as long past. */
 enum { FUTURE_GRACE_MS = SHERD_WITHIN_MS_MAX + SHERD_CLOCK_BEHIND_MAX_MS + GRACE_MS };
 
-/* LOOK -> SHUT -> LOOK_AGAIN -> LEASES -> DELETE, or to the end from any of them. One question
- * about an upload is enough: its other chunks WAIT for the answer. */
-enum step { IDLE, WAIT, LOOK, SHUT, LOOK_AGAIN, LEASES, DELETE };
+/* The steps follow each other, or lead to the end. One question about an upload is enough: its
+ * other chunks WAIT for the answer. */
+enum step : uint8_t {
+    IDLE,
+    WAIT,
+    LOOK,
+    CLAIM, /* then the grace has to be over */
+    SHUT_CLAIM,
+    CLAIM_AGAIN,
+    SHUT,
+    LOOK_AGAIN,
+    DISPOSE,
+};
 
 struct upload {
     uint64_t stamp, client, owner_hash;
@@ -33,11 +44,12 @@ struct upload {
 
 struct check {
     struct sherd_chunks *all;
-    struct sherd_op op;
-    struct sherd_holders_call leases;
+    struct sherd_disposal disposal;
+    struct sherd_disposal_lane lane; /* before that, for the questions */
     enum step step;
     uint64_t now_ms, wall_ms;
     struct upload upload;
+    uint32_t owner_bytes; /* of the value that stands */
     size_t key_size, owner_size;
     uint8_t key[SHERD_KEY_BYTES_MAX], owner[SHERD_KEY_BYTES_MAX]; /* as nodes know them */
 };
@@ -74,21 +86,33 @@ static bool is_same(const struct upload *a, const struct upload *b)
 
 static void on_done(struct sherd_op *op);
 
-static bool begin(struct check *c, enum step step, enum sherd_op_kind kind)
+static struct sherd_bytes chunk_key(const struct check *c, uint32_t index, uint8_t *out)
 {
-    struct sherd_bytes own = {c->key, c->key_size}, owner = {c->owner, c->owner_size};
+    struct sherd_bytes owner = sherd_key_within((struct sherd_bytes){c->owner, c->owner_size});
+    const struct sherd_chunk chunk = {c->upload.stamp, c->upload.client, index, owner};
+
+    return (struct sherd_bytes){out, sherd_chunk_key_in(c->upload.ns, &chunk, out)};
+}
+
+static struct sherd_bytes key_of_step(struct check *c)
+{
+    if (c->step >= CLAIM && c->step <= CLAIM_AGAIN)
+        return chunk_key(c, SHERD_CHUNK_CLAIM, c->lane.key);
+    return (struct sherd_bytes){c->owner, c->owner_size};
+}
+
+static bool begin_look(struct check *c, enum step step)
+{
+    struct sherd_op *op = &c->lane.op;
 
     c->step = step;
-    c->op = (struct sherd_op){
-        .kind = kind,
-        .key = step == DELETE ? own : owner,
-        .large = c->upload.stamp, /* the simulator knows the upload by it */
-        .timeout_ms = TIMEOUT_MS,
-        .done = on_done,
-        .context = c,
-    };
-    if (sherd_engine_submit(c->all->engine, &c->op) == 0) return true;
-    c->op.outcome = SHERD_NO_MEMORY; /* it has found out nothing */
+    *op = (struct sherd_op){.kind = SHERD_OP_LOOK,
+                            .key = key_of_step(c),
+                            .timeout_ms = TIMEOUT_MS,
+                            .done = on_done,
+                            .context = c};
+    if (sherd_engine_submit(c->all->engine, op) == 0) return true;
+    op->outcome = SHERD_NO_MEMORY; /* it has found out nothing */
     return false;
 }
 
@@ -98,31 +122,35 @@ static void end(struct check *c)
     c->all->running--;
 }
 
-static void on_leases(void *context)
+static size_t own_chunk(void *context, uint8_t key[static SHERD_KEY_BYTES_MAX])
 {
     struct check *c = context;
+    size_t size = c->key_size;
 
-    if (c->leases.locked > 0 || c->leases.acks == 0 || !begin(c, DELETE, SHERD_OP_DELETE)) end(c);
+    memcpy(key, c->key, size);
+    c->key_size = 0;
+    return size;
 }
 
-static bool ask_for_leases(struct check *c)
-{
-    struct sherd_bytes owner = sherd_key_within((struct sherd_bytes){c->owner, c->owner_size});
-    const struct sherd_chunk first = {c->upload.stamp, c->upload.client, 0, owner};
-    uint8_t key[SHERD_KEY_BYTES_MAX];
-    const struct sherd_request question = {
-        .kind = SHERD_LEASE, .key = {key, sherd_chunk_key_in(c->upload.ns, &first, key)}
-    };
-
-    c->step = LEASES;
-    c->leases = (struct sherd_holders_call){.done = on_leases, .context = c};
-    return sherd_holders_ask(c->all->engine, &question, &c->leases);
-}
+static void on_disposed(void *context, enum sherd_disposal_end) { end(context); }
 
 /* The chunk goes, or is listed again. */
 static void conclude(struct check *c, bool is_dead)
 {
-    if (!is_dead || !ask_for_leases(c)) end(c);
+    uint8_t lease[SHERD_KEY_BYTES_MAX];
+
+    if (!is_dead) {
+        end(c);
+        return;
+    }
+    c->step = DISPOSE;
+    c->disposal = (struct sherd_disposal){.engine = c->all->engine,
+                                          .next = own_chunk,
+                                          .done = on_disposed,
+                                          .context = c,
+                                          .lanes = &c->lane,
+                                          .lane_count = 1};
+    sherd_disposal_start(&c->disposal, chunk_key(c, 0, lease));
 }
 
 static struct replaced *find(struct sherd_chunks *c, const struct upload *upload)
@@ -167,17 +195,21 @@ static struct replaced *place(const struct check *c)
     return is_cache(namespace_of(c->all, &c->upload)) ? NULL : cached;
 }
 
-/* Whether the answer says that the upload is its owner's value. */
-static bool is_value(const struct check *c)
+/* Whether the answer says that the upload is its owner's value, or still has its claim. */
+static bool is_alive(const struct check *c)
 {
-    return c->op.outcome == SHERD_OK && c->op.large == c->upload.stamp &&
-           c->op.uploader == c->upload.client;
+    const struct sherd_op *op = &c->lane.op;
+
+    if (c->step == SHUT_CLAIM || c->step == SHUT || op->outcome != SHERD_OK) return false;
+    return c->step == CLAIM || c->step == CLAIM_AGAIN ||
+           (op->large == c->upload.stamp && op->uploader == c->upload.client);
 }
 
-/* Whether it says that the value is another one, or none. */
+/* Whether it says that the value is another one or none, or that there is no claim. */
 static bool is_replaced(const struct check *c)
 {
-    return c->op.outcome == SHERD_NOT_FOUND || (c->op.outcome == SHERD_OK && !is_value(c));
+    return c->lane.op.outcome == SHERD_NOT_FOUND ||
+           (c->lane.op.outcome == SHERD_OK && !is_alive(c));
 }
 
 static bool is_grace_over(const struct replaced *r, const struct check *c)
@@ -205,48 +237,52 @@ static void conclude_all(struct check *c)
     bool is_dead = c->step == LOOK_AGAIN && is_replaced(c);
 
     if (r) r->is_dead = is_dead;
-    if (r && is_value(c)) *r = (struct replaced){0}; /* the grace begins when it is replaced */
+    if (r && is_alive(c)) *r = (struct replaced){0}; /* the grace begins when it is replaced */
     conclude(c, is_dead);
     for (struct check *o = c->all->checks; o < c->all->checks + CHECKS_MAX; o++)
         if (o->step == WAIT && is_same(&o->upload, &c->upload)) conclude(o, is_dead);
 }
 
-static void on_shut(void *context, struct sherd_bytes key, enum sherd_outcome outcome)
+static void on_shut(void *context, struct sherd_bytes, enum sherd_outcome outcome)
 {
     struct check *c = context;
 
-    (void)key;
-    if (outcome != SHERD_OK || !begin(c, LOOK_AGAIN, SHERD_OP_LOOK)) conclude_all(c);
+    if (outcome != SHERD_OK || !begin_look(c, c->step + 1)) conclude_all(c);
 }
 
-/* As a job: it reads the owner's value, and may write it anew. */
-static bool begin_to_shut(struct check *c)
+/* As a job: it reads the key's value, and may write it anew. The time is taken after the claim was
+ * found missing, so it lies beyond the last one's end. */
+static bool begin_to_shut(struct check *c, enum step step)
 {
-    struct sherd_bytes owner = {c->owner, c->owner_size};
-    bool is_of_future = sherd_upload_stamp_is_of_future(c->upload.stamp, c->wall_ms);
-    uint64_t stamp = is_of_future ? c->wall_ms << 16 : c->upload.stamp;
+    uint64_t clock = sherd_engine_time_ms(c->all->engine) << 16;
 
-    c->step = SHUT;
-    return sherd_jobs_shut(c->all->jobs, owner, stamp, sherd_jobs_size_found(&c->op), on_shut, c) ==
-           0;
+    if (!sherd_upload_stamp_is_of_future(c->upload.stamp, c->wall_ms))
+        clock = MAX(clock, sherd_stamp_clock(c->upload.stamp));
+    c->step = step;
+    return sherd_jobs_shut(c->all->jobs, key_of_step(c), clock, step == SHUT ? c->owner_bytes : 0,
+                           on_shut, c) == 0;
+}
+
+static bool go_on(struct check *c)
+{
+    if (!is_replaced(c)) return false;
+    switch (c->step) {
+    case LOOK: c->owner_bytes = sherd_jobs_size_found(&c->lane.op); return begin_look(c, CLAIM);
+    case CLAIM: return is_grace_over(note_replaced(c), c) && begin_to_shut(c, SHUT_CLAIM);
+    case CLAIM_AGAIN: return begin_to_shut(c, SHUT);
+    default: return false;
+    }
 }
 
 static void on_done(struct sherd_op *op)
 {
-    struct check *c = op->context;
-    const struct replaced *note = NULL;
-
-    if (c->step == LOOK && is_replaced(c)) note = note_replaced(c);
-    if (c->step == DELETE)
-        end(c);
-    else if (!is_grace_over(note, c) || !begin_to_shut(c))
-        conclude_all(c);
+    if (!go_on(op->context)) conclude_all(op->context);
 }
 
 static bool is_asked(const struct sherd_chunks *c, const struct upload *upload)
 {
     for (const struct check *o = c->checks; o < c->checks + CHECKS_MAX; o++)
-        if (o->step != IDLE && o->step < LEASES && is_same(&o->upload, upload)) return true;
+        if (o->step != IDLE && o->step < DISPOSE && is_same(&o->upload, upload)) return true;
     return false;
 }
 
@@ -258,7 +294,8 @@ void sherd_chunks_start(struct sherd_chunks *c, struct sherd_bytes key, const st
     bool is_being_asked;
 
     if (!sherd_chunks_have_room(c) || key.size > SHERD_KEY_BYTES_MAX) return;
-    if (!sherd_chunk_parse(sherd_key_within(key), &chunk)) return;
+    if (!sherd_chunk_parse(sherd_key_within(key), &chunk) || chunk.index == SHERD_CHUNK_CLAIM)
+        return;
     while (check->step != IDLE)
         check++;
     memcpy(check->key, key.data, key.size);
@@ -280,6 +317,6 @@ void sherd_chunks_start(struct sherd_chunks *c, struct sherd_bytes key, const st
         conclude(check, true);
     else if (is_being_asked)
         check->step = WAIT;
-    else if (!begin(check, LOOK, SHERD_OP_LOOK))
+    else if (!begin_look(check, LOOK))
         end(check);
 }

@@ -1,8 +1,10 @@
-#include "client/api/download_lease.h"
+#include "client/api/large/lease.h"
 
+#include <sherd/async.h>
 #include <stdlib.h>
 
 #include "client/base/clock.h"
+#include "client/engine/holders.h"
 #include "coord/operation/large/lease.h"
 
 enum {
@@ -10,9 +12,17 @@ enum {
     AGAIN_US = 1000000, /* instead of that, if some holder lacks the lease */
 };
 
+struct sherd_read_lease {
+    struct sherd_engine *engine;
+    struct sherd_holders_call call;
+    uint64_t reader;
+    uint64_t renew_us; /* when the next renewal is due */
+    size_t key_size;   /* 0: the namespace is gone */
+    uint8_t key[SHERD_KEY_BYTES_MAX];
+};
+
 /* The request leaves at once, because the caller may not poll for a long time. */
-static void send_lease(struct sherd_download_lease *lease, uint32_t ms,
-                       struct sherd_holders_call *call)
+static void send_lease(struct sherd_read_lease *lease, uint32_t ms, struct sherd_holders_call *call)
 {
     uint8_t body[SHERD_LEASE_BYTES];
     const struct sherd_lease wanted = {lease->reader, ms};
@@ -25,25 +35,28 @@ static void send_lease(struct sherd_download_lease *lease, uint32_t ms,
 
 static void on_answers(void *context)
 {
-    struct sherd_download_lease *lease = context;
+    struct sherd_read_lease *lease = context;
 
     if (lease->call.acks < lease->call.holders) lease->renew_us -= RENEW_US - AGAIN_US;
 }
 
-void sherd_download_lease_init(struct sherd_download_lease *lease, struct sherd_client *c,
-                               uint32_t ns, const struct sherd_chunk *name)
+struct sherd_read_lease *sherd_read_lease_new(struct sherd_client *c, uint32_t ns,
+                                              struct sherd_bytes key)
 {
-    const struct sherd_namespace *found = sherd_chunks_namespace(c, ns);
+    struct sherd_read_lease *lease = calloc(1, sizeof(*lease));
+    struct sherd_ns_rules rules;
 
-    if (!found) return;
+    if (!lease || !sherd_ns_rules(c, ns, &rules)) return lease;
     lease->engine = sherd_client_engine(c);
     lease->call = (struct sherd_holders_call){.done = on_answers, .context = lease};
     arc4random_buf(&lease->reader, sizeof(lease->reader));
-    lease->key_size = sherd_chunk_key_in(found->id, name, lease->key);
-    sherd_download_lease_renew(lease);
+    lease->key_size = sherd_key_in_space((uint16_t)(sherd_ns_number(rules.number) - 1),
+                                         sherd_ns_is_reserved(ns), key, lease->key);
+    sherd_read_lease_renew(lease);
+    return lease;
 }
 
-void sherd_download_lease_renew(struct sherd_download_lease *lease)
+void sherd_read_lease_renew(struct sherd_read_lease *lease)
 {
     if (lease->key_size == 0) return;
 
@@ -55,9 +68,11 @@ void sherd_download_lease_renew(struct sherd_download_lease *lease)
     lease->renew_us = now_us + (lease->call.waiting > 0 ? RENEW_US : AGAIN_US);
 }
 
-void sherd_download_lease_fini(struct sherd_download_lease *lease)
+void sherd_read_lease_free(struct sherd_read_lease *lease)
 {
-    if (lease->key_size == 0) return;
-    sherd_engine_cancel(lease->engine, &lease->call);
-    send_lease(lease, 0, NULL);
+    if (lease && lease->key_size != 0) {
+        sherd_engine_cancel(lease->engine, &lease->call);
+        send_lease(lease, 0, nullptr);
+    }
+    free(lease);
 }

@@ -1,11 +1,36 @@
 /* chunks.h - what uploads and downloads both need to address the chunks of a large value. */
-#ifndef SHERD_CLIENT_API_CHUNKS_H
-#define SHERD_CLIENT_API_CHUNKS_H
+#ifndef SHERD_CLIENT_API_LARGE_CHUNKS_H
+#define SHERD_CLIENT_API_LARGE_CHUNKS_H
 
+#include <endian.h>
 #include <sherd/async.h>
+#include <sherd/blob.h>
 
 #include "client/api/client.h"
+#include "coord/base/assert.h"
 #include "coord/operation/large/chunk.h"
+
+static_assert((int)SHERD_PIECE_BYTES == (int)SHERD_CHUNK_BYTES, "one size has two names");
+static_assert(SHERD_LARGE_MAX == SHERD_LARGE_BYTES_MAX, "one limit has two names");
+
+static inline void sherd_chunk_name(struct sherd_chunk chunk, uint32_t index,
+                                    struct sherd_piece_key *out)
+{
+    uint8_t key[SHERD_KEY_BYTES_MAX];
+
+    chunk.index = index;
+    out->size = sherd_chunk_key(&chunk, key);
+    SHERD_ASSERT(out->size <= sizeof(out->data));
+    memcpy(out->data, key, out->size);
+}
+
+/* Of the upload's first block. */
+static inline uint64_t sherd_chunk_place(const struct sherd_chunk *name)
+{
+    const uint64_t numbers[] = {htole64(name->stamp), htole64(name->client)};
+
+    return sherd_checksum(numbers, sizeof(numbers));
+}
 
 /* An operation on one chunk, with the memory for its key. */
 struct sherd_chunk_op {

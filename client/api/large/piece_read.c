@@ -1,20 +1,22 @@
-/* piece.c - reads a piece from slices of its data shards, or as a whole without joining them. */
+/* piece_read.c - reads a piece from slices of its data shards, or whole without joining them. */
+#include "client/api/large/piece_read.h"
+
 #include <errno.h>
 #include <sherd/async.h>
-#include <sherd/piece.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "client/api/client.h"
 #include "client/engine/maps.h"
 #include "client/value/pieces.h"
+#include "coord/base/assert.h"
 
 enum {
     SLICE_TIMEOUT_MS = 500, /* then a whole read goes round the node */
     SPANS_MAX = SHERD_VALUE_MAX / SHERD_BLOCK_BYTES + SHERD_SLOTS_MAX,
 };
 
-struct reading {
+struct sherd_piece_reading {
     struct sherd_client *client;
     struct sherd_piece_read *read;
     size_t stored_size;
@@ -30,6 +32,11 @@ struct reading {
     struct sherd_bytes spans[SPANS_MAX];
 };
 
+static struct sherd_bytes key_of(const struct sherd_piece_read *read)
+{
+    return (struct sherd_bytes){read->site.key.data, read->site.key.size};
+}
+
 static uint64_t check_of(const void *block, size_t size, uint64_t place)
 {
     return sherd_checksum(block, size) ^ place;
@@ -41,7 +48,7 @@ void sherd_piece_seal_block(void *block, size_t size, uint64_t place)
 }
 
 /* The bytes that have arrived, from this offset of the stored value on. */
-static struct sherd_bytes at_hand(struct reading *r, size_t at)
+static struct sherd_bytes at_hand(struct sherd_piece_reading *r, size_t at)
 {
     if (r->blocks) return (struct sherd_bytes){r->blocks + (at - r->from), r->to - at};
     if (r->shards.count == 0)
@@ -53,10 +60,10 @@ static struct sherd_bytes at_hand(struct reading *r, size_t at)
                                 size - at % size};
 }
 
-static void end(struct reading *r, enum sherd_outcome outcome)
+static void end(struct sherd_piece_reading *r, enum sherd_outcome outcome)
 {
     struct sherd_piece_read *read = r->read;
-    size_t block_bytes = read->is_plain ? read->size : SHERD_BLOCK_BYTES;
+    size_t block_bytes = read->site.is_plain ? read->site.size : SHERD_BLOCK_BYTES;
 
     for (size_t at = read->first, last = at + read->length; outcome == SHERD_OK && at < last;) {
         struct sherd_bytes span = at_hand(r, at + at / block_bytes * SHERD_BLOCK_CHECK_BYTES);
@@ -74,29 +81,28 @@ static void end(struct reading *r, enum sherd_outcome outcome)
 
 static void on_value(struct sherd_op *op)
 {
-    struct reading *r = op->context;
+    struct sherd_piece_reading *r = op->context;
 
     end(r, op->outcome == SHERD_OK && op->size != r->stored_size ? SHERD_LOST : op->outcome);
 }
 
-static int read_whole(struct reading *r)
+static int read_whole(struct sherd_piece_reading *r)
 {
     free(r->blocks);
     r->blocks = nullptr;
     r->get = (struct sherd_op){.kind = SHERD_OP_GET,
                                .ns = r->read->ns,
-                               .key = r->read->key,
-                               .near_use = SHERD_NEAR_BYPASS,
+                               .key = key_of(r->read),
                                .timeout_ms = r->read->timeout_ms,
                                .done = on_value,
                                .context = r,
                                .internal_shards = &r->shards};
-    return sherd_submit(r->client, &r->get);
+    return sherd_engine_submit(sherd_client_engine(r->client), &r->get);
 }
 
 /* ---- slices ---- */
 
-static bool are_blocks_intact(const struct reading *r)
+static bool are_blocks_intact(const struct sherd_piece_reading *r)
 {
     for (size_t at = r->from; at < r->to; at += SHERD_BLOCK_STRIDE) {
         size_t size = MIN(r->to - at, SHERD_BLOCK_STRIDE) - SHERD_BLOCK_CHECK_BYTES;
@@ -105,14 +111,14 @@ static bool are_blocks_intact(const struct reading *r)
             sherd_bytes_read((struct sherd_bytes){block + size, SHERD_BLOCK_CHECK_BYTES});
 
         if (sherd_bytes_take_u64(&check) !=
-            check_of(block, size, r->read->place + at / SHERD_BLOCK_STRIDE))
+            check_of(block, size, r->read->site.place + at / SHERD_BLOCK_STRIDE))
             return false;
     }
     return true;
 }
 
 /* The part of the wanted blocks that this slot holds, in offsets of the stored value. */
-static struct sherd_slice_range slice_of(const struct reading *r, size_t slot)
+static struct sherd_slice_range slice_of(const struct sherd_piece_reading *r, size_t slot)
 {
     size_t from = MAX(r->from, slot * r->shard_size), to = MIN(r->to, (slot + 1) * r->shard_size);
 
@@ -122,7 +128,7 @@ static struct sherd_slice_range slice_of(const struct reading *r, size_t slot)
 /* A shard that is compressed, or has another code, gives bytes that fail the checks. */
 static void on_slice(void *context, const struct sherd_answer *a)
 {
-    struct reading *r = context;
+    struct sherd_piece_reading *r = context;
     bool has_bytes = a && a->kind == SHERD_STATE && a->entry_count == 1 && a->entries[0].shard.data;
 
     if (has_bytes && a->entries[0].shard.size == slice_of(r, a->slot).size)
@@ -137,7 +143,7 @@ static void on_slice(void *context, const struct sherd_answer *a)
 }
 
 /* Returns false if no node was asked. */
-static bool ask_for_slices(struct reading *r)
+static bool ask_for_slices(struct sherd_piece_reading *r)
 {
     struct sherd_engine *e = sherd_client_engine(r->client);
     const struct sherd_map *map = sherd_engine_map(e);
@@ -151,7 +157,7 @@ static bool ask_for_slices(struct reading *r)
         .kind = SHERD_READ,
         .flags = SHERD_WITH_SHARD | SHERD_SLICED,
         .key = {key, sherd_key_in_space((uint16_t)(sherd_ns_number(rules.number) - 1),
-                sherd_ns_is_reserved(r->read->ns), r->read->key, key)},
+                sherd_ns_is_reserved(r->read->ns), key_of(r->read), key)},
         .shard_frame = -1
     };
     const struct sherd_partition *p =
@@ -179,22 +185,22 @@ static bool ask_for_slices(struct reading *r)
 
 int sherd_piece_read_submit(struct sherd_client *c, struct sherd_piece_read *read)
 {
-    if (read->size > SHERD_VALUE_MAX) return -EMSGSIZE;
-    if (read->internal || !read->done || !sherd_client_is_key_in(read->ns, read->key) ||
-        read->length == 0 || read->first > read->size || read->length > read->size - read->first)
-        return -EINVAL;
+    SHERD_ASSERT(read->site.size <= SHERD_VALUE_MAX && read->length != 0 &&
+                 read->first + read->length <= read->site.size);
 
-    struct reading *r = read->internal = calloc(1, sizeof(*r));
+    struct sherd_piece_reading *r = read->internal = calloc(1, sizeof(*r));
 
     if (!r) return -ENOMEM;
     r->client = c;
     r->read = read;
-    r->stored_size = read->is_plain ? read->size : sherd_piece_stored_size(read->size);
+    r->stored_size =
+        read->site.is_plain ? read->site.size : sherd_piece_stored_size(read->site.size);
     r->from = read->first / SHERD_BLOCK_BYTES * SHERD_BLOCK_STRIDE;
     r->to = MIN(howmany(read->first + read->length, SHERD_BLOCK_BYTES) * SHERD_BLOCK_STRIDE,
                 r->stored_size);
     read->span_count = 0;
-    if (!read->is_plain && r->to - r->from <= r->stored_size / 2 && ask_for_slices(r)) return 0;
+    if (!read->site.is_plain && r->to - r->from <= r->stored_size / 2 && ask_for_slices(r))
+        return 0;
 
     int rc = read_whole(r);
 
@@ -202,9 +208,18 @@ int sherd_piece_read_submit(struct sherd_client *c, struct sherd_piece_read *rea
     return rc;
 }
 
+void sherd_piece_read_cancel(struct sherd_piece_read *read)
+{
+    struct sherd_piece_reading *r = read->internal;
+    struct sherd_engine *e = sherd_client_engine(r->client);
+
+    sherd_engine_cancel(e, r);
+    if (r->get.internal) sherd_engine_forget(e, &r->get);
+}
+
 void sherd_piece_read_fini(struct sherd_piece_read *read)
 {
-    struct reading *r = read->internal;
+    struct sherd_piece_reading *r = read->internal;
 
     if (!r) return;
     for (unsigned i = 0; i < r->shards.count; i++)
