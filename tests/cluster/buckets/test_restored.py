@@ -165,6 +165,25 @@ class Restored(S3Test):
         self.assert_has(self.bucket, objects)
         self.assert_has(neighbour, {"k": OBJECTS["piece"]})
 
+    def test_copies_in_one_bucket_keep_their_pieces(self):
+        neighbour, body = self.bucket_in(self.ns), OBJECTS["pieces"]
+        self.s3.put_object(Bucket=neighbour, Key="k", Body=body)
+        self.put("own", body[::-1])
+        for key, source in ("a", neighbour + "/k"), ("b", neighbour + "/k"), ("c", "own"):
+            source = source if "/" in source else f"{self.bucket}/{source}"
+            self.s3.copy_object(Bucket=self.bucket, Key=key, CopySource=source)
+        self.put("last", body)
+        archive = self.back_up("-n", self.ns)
+        sherd("ns", "drop", self.ns)
+        sherd("restore", archive, "--bucket", self.bucket, "--as", "copies")
+        self.assert_has("copies", {"a": body, "b": body, "c": body[::-1], "own": body[::-1],
+                                   "last": body})
+        for key in "a", "c", "last":
+            self.s3.delete_object(Bucket="copies", Key=key)
+        # What is left are two heads, one reference, and three pieces for each.
+        wait_until(lambda: self.keys_in_namespace() == 9)
+        self.assert_has("copies", {"b": body, "own": body[::-1]})
+
     def test_one_bucket_can_be_restored_after_a_failure(self):
         self.fill()
         restore = "restore", self.back_up("-n", self.ns), "--bucket", self.bucket, "--as", "again"

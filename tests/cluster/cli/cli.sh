@@ -140,8 +140,8 @@ expect 0 sherd get film --range 4194303-4194304
 [ "$(wc -c <"$out")" -eq 2 ] || fail "two bytes across two chunks"
 expect 2 sherd get film --json;               prints '--out FILE'
 expect 2 sherd get film --range 5-4;          says "--range must be"
-truncate -s 1073741825 "$work/huge"
-expect 2 sherd set film --file "$work/huge";  says "larger than the limit of 1 GiB"
+truncate -s 1099511627777 "$work/huge"
+expect 2 sherd set film --file "$work/huge";  says "larger than the limit of 1 TiB"
 rm "$work/huge"
 expect 6 sherd set k --file "$work/none";     says "cannot read"
 

@@ -38,8 +38,8 @@ expect 0 sherd set zero -0;                             expect 0 sherd get zero;
 echo '== the end of a large file counts, and one above the limit is refused'
 echo >>"$tree/a/large"
 expect 1 sherd verify "$tree/a/large";                  says differs
-truncate -s 1025M "$work/huge"
-expect 2 sherd import "$work/huge" "$tree/empty";       says 'limit of 1 GiB'; prints 'stored: 1 file'
+truncate -s 1025G "$work/huge"
+expect 2 sherd import "$work/huge" "$tree/empty";       says 'limit of 1 TiB'; prints 'stored: 1 file'
 
 echo '== keys that are no paths in the folder'
 dir=$work/jail/dir

@@ -29,7 +29,7 @@ class Refusals(Case):
         self.assertEqual(reply.headers["Allow"], "GET, HEAD, POST")
 
     def test_sizes_are_refused_before_the_body(self):
-        for method, target, size, text in (("PUT", KEYS + "k", 1024 * MIB + 1, "1073741824"),
+        for method, target, size, text in (("PUT", KEYS + "k", MIB * MIB + 1, "1099511627776"),
                                            ("POST", "/cache", 64 * MIB + 1, "64 MiB")):
             sock = self.send_head(method, target, f"Content-Length: {size}")
             self.assert_error(self.reply_on(sock), 413, "TOO_BIG", text)

@@ -1,6 +1,6 @@
 #!/bin/sh
 # A gateway is killed during uploads, and objects are replaced under a slow reader. No partial
-# object appears, the reader gets its object, and all space comes back. It takes three minutes,
+# object appears, the reader gets its object, and all space comes back. It takes two minutes,
 # because it waits for the real deadlines.
 . tests/cluster/s3/s3.sh
 

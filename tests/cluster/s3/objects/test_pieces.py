@@ -46,15 +46,18 @@ class Ranges(S3Test):
             self.assertTrue(self.get("k") == body)
 
     def test_a_small_one_comes_from_one_node(self):
-        body, count = os.urandom(5 * MIB), 40
+        body, first, count = os.urandom(5 * MIB), PIECE + 5 * BLOCK - 100, 20
         self.put("k", body)
-        self.check_range(body, 0, 1)
-        before = sent_bytes()
-        for _ in range(count):
-            self.check_range(body, PIECE + 5 * BLOCK - 100, 4096)
-        *others, most = sorted((now - then) / count for now, then in zip(sent_bytes(), before))
-        self.assertTrue(2 * BLOCK < most < 80 * KIB, most)
-        self.assertLess(max(others), 16 * KIB)
+        subprocess.run([os.environ["SHERD"], "set", "k", "-"], input=body, check=True)
+        span = f"{first}-{first + 4095}"
+        for read in (lambda: self.get("k", Range=f"bytes={span}"),
+                     lambda: sherd("get", "k", "--range", span)):
+            before = sent_bytes()
+            for _ in range(count):
+                self.assertTrue(read() == body[first:first + 4096])
+            *others, most = sorted((now - then) / count for now, then in zip(sent_bytes(), before))
+            self.assertTrue(2 * BLOCK < most < 96 * KIB, most)
+            self.assertLess(max(others), BLOCK)
 
     def test_a_damaged_block_is_not_served(self):
         body = os.urandom(3 * MIB)

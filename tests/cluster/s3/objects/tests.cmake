@@ -1,5 +1,6 @@
 sherd_add_script(cluster s3_objects)
 sherd_add_script(cluster s3_pieces SECONDS 15)
-sherd_add_script(cluster s3_space PLAIN WAITS SECONDS 170 TIMEOUT 600)
+sherd_add_script(cluster s3_copies WAITS SECONDS 40)
+sherd_add_script(cluster s3_space PLAIN WAITS SECONDS 120 TIMEOUT 600)
 sherd_add_script(cluster s3_outage PLAIN WAITS)
 sherd_add_script(cluster s3_faults LONG BUSY SECONDS 160 TIMEOUT 600)

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The collector frees the space of deleted, replaced and abandoned objects, and no other.
+# The servers free the space of deleted, replaced and abandoned objects, and no other.
 . tests/cluster/s3/s3.sh
 
 s3_up

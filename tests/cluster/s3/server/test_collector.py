@@ -1,4 +1,4 @@
-"""The collector, with two gateways at work. It waits for the real deadline of a claim."""
+"""The freeing of space, with two gateways at work. It waits for the real deadline of a claim."""
 
 import os
 

@@ -10,7 +10,7 @@
 
 enum {
     SIZE = SHERD_VALUE_MAX + 1000,
-    CHUNKS = 2,
+    CHUNKS = 3,
     CLIENT_MS = 10000,
     FREED_MS = 15000, /* far less than the background scan needs */
     SHORT_LEASE_MS = 3000,
