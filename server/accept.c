@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <netdb.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,9 +38,10 @@ static struct sherd_refusals *refusals;
 static _Atomic uint32_t *connections;
 static bool has_keys, is_for_loopback;
 
-/* libzmq's one I/O thread accepts, uses and closes all connections. In other threads it is empty.
- */
-static _Thread_local struct sherd_handshakes handshakes;
+/* libzmq's I/O threads share the set. Only a descriptor that may be in it takes the lock. */
+static struct sherd_handshakes handshakes;
+static pthread_mutex_t handshakes_lock = PTHREAD_MUTEX_INITIALIZER;
+static atomic_bool may_shake[SHERD_CONNECTIONS_MAX];
 
 static atomic_bool is_counted[SHERD_CONNECTIONS_MAX]; /* among the connections, by descriptor */
 static struct sherd_connections keyed;
@@ -110,6 +112,30 @@ static size_t handshake_capacity(int fd, rlim_t limit)
     return MAX(HANDSHAKES_MIN, MIN((limit - reserved) / 4, SHERD_HANDSHAKES_MAX));
 }
 
+static bool lock_handshakes(int fd)
+{
+    if (fd < 0 || !(fd < SHERD_CONNECTIONS_MAX ? atomic_load(&may_shake[fd]) : has_keys))
+        return false;
+    pthread_mutex_lock(&handshakes_lock);
+    return true;
+}
+
+static void unlock_handshakes(int fd)
+{
+    if (fd < SHERD_CONNECTIONS_MAX) atomic_store(&may_shake[fd], sherd_handshakes_has(&handshakes, fd));
+    pthread_mutex_unlock(&handshakes_lock);
+}
+
+static bool fits_handshake(int fd, const uint8_t *bytes, size_t size)
+{
+    if (!lock_handshakes(fd)) return true;
+
+    bool fits = sherd_handshakes_note_received(&handshakes, fd, bytes, size);
+
+    unlock_handshakes(fd);
+    return fits;
+}
+
 static bool admit(int listener, int fd, const struct sockaddr *peer)
 {
     rlim_t limit = descriptor_limit();
@@ -127,8 +153,10 @@ static bool admit(int listener, int fd, const struct sockaddr *peer)
         return false;
     }
     if (has_keys) {
+        pthread_mutex_lock(&handshakes_lock);
         handshakes.refusals = refusals;
         sherd_handshakes_add(&handshakes, fd, peer, handshake_capacity(fd, limit));
+        unlock_handshakes(fd);
         sherd_connections_add(&keyed, fd);
     }
     if (port == node_port && fd < SHERD_CONNECTIONS_MAX && !atomic_exchange(&is_counted[fd], true))
@@ -158,7 +186,7 @@ __attribute__((visibility("default"))) ssize_t recv(int fd, void *buffer, size_t
     if (!sherd_connections_note_received(&keyed, fd, (size_t)MAX(got, 0)))
         sherd_refusals_add(refusals, "closed a connection that sent a message of over %d MiB",
                            SHERD_MESSAGE_BYTES_MAX >> 20);
-    else if (sherd_handshakes_note_received(&handshakes, fd, buffer, (size_t)MAX(got, 0)))
+    else if (fits_handshake(fd, buffer, (size_t)MAX(got, 0)))
         return got;
     errno = ECONNRESET;
     return -1;
@@ -169,13 +197,19 @@ __attribute__((visibility("default"))) ssize_t send(int fd, const void *buffer, 
 {
     ssize_t sent = syscall(SYS_sendto, fd, buffer, size, flags, NULL, 0);
 
-    if (sent > 0) sherd_handshakes_note_sent(&handshakes, fd, (size_t)sent);
+    if (sent > 0 && lock_handshakes(fd)) {
+        sherd_handshakes_note_sent(&handshakes, fd, (size_t)sent);
+        unlock_handshakes(fd);
+    }
     return sent;
 }
 
 __attribute__((visibility("default"))) int close(int fd)
 {
-    sherd_handshakes_note_closed(&handshakes, fd);
+    if (lock_handshakes(fd)) {
+        sherd_handshakes_note_closed(&handshakes, fd);
+        unlock_handshakes(fd);
+    }
     sherd_connections_note_closed(&keyed, fd);
     if (fd >= 0 && fd < SHERD_CONNECTIONS_MAX && atomic_exchange(&is_counted[fd], false))
         atomic_fetch_sub(connections, 1);

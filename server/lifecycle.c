@@ -8,6 +8,7 @@
 
 #include "client/base/host.h"
 #include "client/base/log.h"
+#include "client/daemon/cgroup.h"
 #include "client/daemon/notify.h"
 #include "coord/membership/map_codec.h"
 #include "coord/membership/newcomer.h"
@@ -118,7 +119,7 @@ static int run(struct run *r, bool is_replaced)
     struct sherd_access *access = &r->node->access;
     struct sherd_zap *zap = NULL;
     void *zmq_context;
-    int rc = sherd_host_new_context(&zmq_context);
+    int rc = sherd_host_new_context(sherd_cgroup_cores(), &zmq_context);
 
     if (rc < 0) {
         log_error("%s",

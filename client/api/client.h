@@ -27,10 +27,11 @@ uint16_t sherd_client_next_upload(struct sherd_client *c);
 
 struct sherd_piece_job;
 
-/* As given to sherd_blob_set_carrier(), or zero. */
+/* How this client moves the pieces of blobs. */
 struct sherd_carrier {
-    bool (*carry)(void *context, struct sherd_piece_job *job);
+    bool (*carry)(void *context, struct sherd_piece_job *job); /* NULL: in its own thread */
     void *context;
+    uint64_t local_again_us; /* until then it does not try to read the files of nodes */
 };
 
 struct sherd_carrier *sherd_client_carrier(struct sherd_client *c);

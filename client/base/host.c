@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <sys/param.h>
 #include <unistd.h>
 #include <zmq.h>
 
@@ -13,8 +14,9 @@ enum {
     /* ZeroMQ takes three mailboxes and two epolls. The rest is for the clients that were opened
      * just before, and are connecting. */
     DESCRIPTORS = 5 + 16,
-    /* ZeroMQ's two, and two spare: a joined thread counts against the limit a moment longer. */
-    THREADS = 2 + 2,
+    /* ZeroMQ's reaper, and two spare: a joined thread counts against the limit a moment longer. */
+    OTHER_THREADS = 1 + 2,
+    IO_THREADS_MAX = 4, /* each encrypts about a gigabyte a second */
     LOCK_AGAIN_US = 500, /* an open takes some milliseconds */
 };
 
@@ -72,25 +74,28 @@ static void *pass_gate(void *gate)
     return NULL;
 }
 
-static bool has_threads(void)
+static bool has_threads(int wanted)
 {
     pthread_mutex_t gate = PTHREAD_MUTEX_INITIALIZER; /* all are to be there at once */
-    pthread_t threads[THREADS];
+    pthread_t threads[OTHER_THREADS + IO_THREADS_MAX];
     int count = 0;
 
     pthread_mutex_lock(&gate);
-    while (count < THREADS && sherd_host_start_thread(&threads[count], pass_gate, &gate) == 0)
+    while (count < wanted && sherd_host_start_thread(&threads[count], pass_gate, &gate) == 0)
         count++;
     pthread_mutex_unlock(&gate);
     for (int i = 0; i < count; i++)
         pthread_join(threads[i], NULL);
-    return count == THREADS;
+    return count == wanted;
 }
 
-int sherd_host_new_context(void **out)
+int sherd_host_new_context(unsigned processors, void **out)
 {
-    if (!has_threads()) return -EAGAIN;
+    int io_threads = (int)MIN(MAX(processors / 2, 1), IO_THREADS_MAX);
+
+    if (!has_threads(OTHER_THREADS + io_threads)) return -EAGAIN;
     if (!sherd_host_has_descriptors()) return -EMFILE;
     *out = zmq_ctx_new();
+    if (*out) zmq_ctx_set(*out, ZMQ_IO_THREADS, io_threads);
     return *out ? 0 : -ENOMEM;
 }

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/base/host.h"
+
 #include "client/daemon/kernel_file.h"
 
 enum { TEXT_BYTES = 4096 };
@@ -126,4 +128,11 @@ struct sherd_cgroup_use sherd_cgroup_cpu(const char *root)
         use.used = read_number(&g, "cpu.stat", "usage_usec ", 0);
     }
     return use;
+}
+
+unsigned sherd_cgroup_cores(void)
+{
+    uint64_t limit = sherd_cgroup_cpu("").limit / 1000;
+
+    return (unsigned)MAX(MIN(limit, sherd_host_processors()), 1);
 }

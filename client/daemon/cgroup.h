@@ -19,4 +19,7 @@ struct sherd_cgroup_use sherd_cgroup_memory(const char *root);
 /* The limit is in thousandths of a processor, and `used` in microseconds so far. */
 struct sherd_cgroup_use sherd_cgroup_cpu(const char *root);
 
+/* How many processors this process can keep busy, by that limit and its affinity. At least 1. */
+unsigned sherd_cgroup_cores(void);
+
 #endif

@@ -28,7 +28,7 @@ static void keep_shards(struct sherd_routing *rt, struct sherd_run *run, struct 
                         struct sherd_incoming *in)
 {
     /* The value's checksum covers the shards of a piece. Their own tell which one is damaged. */
-    bool checks_shards = !run->user || !run->user->internal_shards || run->op.round > 1;
+    bool checks_shards = !run->op.verifies_whole || run->op.round > 1;
 
     for (uint8_t i = 0; i < a->entry_count; i++) {
         struct sherd_entry *entry = &a->entries[i];

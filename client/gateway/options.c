@@ -3,7 +3,6 @@
 #include <bsd/stdlib.h>
 #include <bsd/string.h>
 #include <errno.h>
-#include <sched.h>
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -91,12 +90,7 @@ static unsigned number_of(const struct gateway_options *o, const char *name, uns
 /* Each thread has one of ZeroMQ's beside it, so it can use two cores. */
 static unsigned threads_for_cores(void)
 {
-    uint64_t millicores = sherd_cgroup_cpu("").limit;
-    cpu_set_t allowed;
-
-    if (sched_getaffinity(0, sizeof(allowed), &allowed) == 0)
-        millicores = MIN(millicores, (uint64_t)CPU_COUNT(&allowed) * 1000);
-    return (unsigned)MIN(MAX(millicores / 2000, 1), DEFAULT_THREADS_MAX);
+    return MIN(MAX(sherd_cgroup_cores() / 2, 1), DEFAULT_THREADS_MAX);
 }
 
 /* Threads do not share a near cache, so a client would not see its own writes in the others'. */

@@ -20,7 +20,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
 static struct shared *least_used(void)
 {
-    long processors = sysconf(_SC_NPROCESSORS_ONLN);
+    long processors = sherd_host_processors();
     struct shared *least = &all[0];
 
     for (long i = 1; i < MIN(processors, SHERD_CONTEXTS_MAX); i++)
@@ -36,7 +36,7 @@ static int acquire(void **out)
     owner = getpid();
     s = least_used();
     if (s->users == 0) {
-        int rc = sherd_host_new_context(&s->context);
+        int rc = sherd_host_new_context(s == all ? sherd_host_processors() : 1, &s->context);
 
         if (rc < 0) return rc;
         zmq_ctx_set(s->context, ZMQ_MAX_SOCKETS, SOCKETS_MAX);

@@ -133,6 +133,7 @@ struct sherd_operation {
     bool is_unsized;   /* SET of a chunk: with SHERD_UNSIZED */
     bool is_asked;   /* FINISH: a client waits for it, so a transaction has no more time than with a
                         read */
+    bool verifies_whole; /* GET: its first round checks no single shard */
     bool ack_quorum; /* a set may be LENIENT, and is answered as soon as it is complete */
     uint64_t tag;    /* request ids are tag | round; the low 16 bits of it are 0, the rest is not */
     struct sherd_bytes key; /* borrowed until DONE */

@@ -68,6 +68,7 @@ void sherd_operation_request(const struct sherd_operation *op, const struct sher
     case SHERD_PROMISE: fill_promise(op, out); break;
     case SHERD_READ:
         if (op->is_unnoticed || sherd_goal_is_upkeep(op->goal)) out->flags |= SHERD_UNNOTICED;
+        if (op->verifies_whole && op->round == 1) out->flags |= SHERD_UNCHECKED;
         if (relies_on_unseen_shards(op)) out->flags |= SHERD_CHECK;
         if ((effect->slots & op->reader.paying) == 0) out->flags |= SHERD_FURTHER;
         break;

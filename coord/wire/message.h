@@ -139,6 +139,9 @@ enum sherd_request_flags {
     SHERD_RECODES = 256,
     /* READ with shards: only the bytes that `since` names, unchecked, and only of a settled key. */
     SHERD_SLICED = 512,
+    SHERD_LOCATED = 1024, /* with SLICED: where those bytes lie, in place of them (location.h) */
+    /* READ with shards: the sender verifies the whole value, so a disk need not check its shard. */
+    SHERD_UNCHECKED = 2048,
 };
 
 /* A part of a shard. */

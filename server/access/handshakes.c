@@ -21,6 +21,8 @@ static struct sherd_handshake *find(struct sherd_handshakes *set, int fd)
     return NULL;
 }
 
+bool sherd_handshakes_has(struct sherd_handshakes *set, int fd) { return find(set, fd) != NULL; }
+
 static void drop(struct sherd_handshakes *set, struct sherd_handshake *h)
 {
     set->count--;

@@ -9,7 +9,7 @@
  * greeting, WELCOME and ERROR (ZeroMQ RFC 26). The only longer answer is READY, which follows the
  * consent of the ZAP handler. Nothing that the peer says is trusted for this.
  *
- * A set belongs to the thread that accepts, uses and closes its connections. */
+ * One thread at a time may use a set. A descriptor must leave it before it is closed. */
 #ifndef SHERD_SERVER_ACCESS_HANDSHAKES_H
 #define SHERD_SERVER_ACCESS_HANDSHAKES_H
 
@@ -44,6 +44,8 @@ struct sherd_handshakes {
  * SHERD_HANDSHAKES_MAX) remain. An address that has a quarter of them displaces only its own. */
 void sherd_handshakes_add(struct sherd_handshakes *set, int fd, const struct sockaddr *peer,
                           size_t capacity);
+
+bool sherd_handshakes_has(struct sherd_handshakes *set, int fd);
 
 /* The functions below ignore a descriptor that is not in the set. */
 

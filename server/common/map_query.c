@@ -124,7 +124,7 @@ void sherd_map_query(const struct sherd_conf *conf, const struct sherd_credentia
     struct query q = {
         .keys = credential ? &credential->keys : NULL, .on_map = on_map, .context = context};
 
-    if (sherd_host_new_context(&q.zmq_context) < 0) return;
+    if (sherd_host_new_context(1, &q.zmq_context) < 0) return;
     q.has_keeper = keeper[0] != '\0';
     if (q.has_keeper) begin(&q, keeper);
     for (size_t i = 0; i < conf->node_count; i++)

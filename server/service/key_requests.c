@@ -200,7 +200,7 @@ struct source {
     bool is_hot;
     zmq_msg_t *hot_frame;
     uint8_t flags; /* for an answer with entries */
-    bool has_slice;
+    bool may_locate, has_slice;
     zmq_msg_t slice;
 };
 
@@ -221,7 +221,11 @@ static int load_slice(struct sherd_key_requests *k, const struct sherd_request *
     if (!(r->flags & SHERD_WITH_SHARD) || record->count != 1 || !e->committed || !e->has_shard ||
         range.size == 0 || (uint64_t)range.first + range.size > e->shard.size)
         return 0;
-    if (!e->shard.data)
+    if ((r->flags & SHERD_LOCATED) && (!source->may_locate || !store->ops->locate))
+        rc = zmq_msg_init_data(&source->slice, (void *)"", 1, NULL, NULL);
+    else if (r->flags & SHERD_LOCATED)
+        rc = store->ops->locate(store, e->handle, range.first, &source->slice);
+    else if (!e->shard.data)
         rc = store->ops->load_slice(store, e->handle, range, &source->slice);
     else if ((rc = zmq_msg_init_size(&source->slice, range.size)) == 0)
         memcpy(zmq_msg_data(&source->slice), (const uint8_t *)e->shard.data + range.first,
@@ -262,8 +266,12 @@ static int load_record(struct sherd_key_requests *k, const struct sherd_request 
                      sherd_hot_read(hot, key, sends, record, &source->hot_frame);
     if (source->is_hot) return 0;
 
+    store->skips_crc = !hot && r->kind == SHERD_READ &&
+                       (r->flags & (SHERD_UNCHECKED | SHERD_CHECK)) == SHERD_UNCHECKED;
+
     int rc = sherd_records_load(k->records, key, must_load_shards(k, r), record);
 
+    store->skips_crc = false;
     if (rc < 0) return rc;
     if (sherd_request_is_sliced(r)) return load_slice(k, r, record, source);
     if (hot && sends)
@@ -352,7 +360,7 @@ static bool on_key(struct sherd_key_requests *k, struct sherd_request *r,
     struct sherd_change change;
     struct sherd_answer answer;
     struct sherd_cached cached;
-    [[gnu::cleanup(close_source)]] struct source source = {0};
+    [[gnu::cleanup(close_source)]] struct source source = {.may_locate = from.is_operator};
     struct sherd_metering metering;
     enum sherd_space space;
     int rc;

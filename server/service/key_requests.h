@@ -55,7 +55,7 @@ struct sherd_key_requests {
 /* Who has sent a request. */
 struct sherd_requester {
     bool is_local;    /* this node's background thread */
-    bool is_operator; /* see server/meter/meter.h */
+    bool is_operator; /* see server/meter/meter.h; only such a one is told the paths of files */
 };
 
 /* Sets key_hash (0 before the first map) of at most SHERD_SERVICE_GROUP requests before they are

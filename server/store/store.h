@@ -104,6 +104,7 @@ struct sherd_store {
     /* The owner's. A read that needs the disk then starts a fetch, sets `ticket`, and returns
      * -EINPROGRESS. It is to be repeated once has_fetched() says so. */
     bool is_impatient;
+    bool skips_crc; /* the owner's too: load() then takes for intact what the disk gives */
     uint64_t ticket;
     /* Each read and change raises this to the last group that it depends on. The owner resets it. */
     uint64_t seen;
@@ -127,7 +128,9 @@ static inline void sherd_store_check_shards(struct sherd_store *s, struct sherd_
     for (uint8_t i = 0; i < record->count; i++) {
         struct sherd_entry *e = &record->entries[i];
         if (!e->has_shard) continue;
-        if (e->shard.data && sherd_crc32c(e->shard.data, e->shard.size) == e->crc) continue;
+        if (e->shard.data &&
+            (s->skips_crc || sherd_crc32c(e->shard.data, e->shard.size) == e->crc))
+            continue;
         s->damaged |= (uint16_t)(1u << i);
         e->has_shard = false;
         e->shard = (struct sherd_bytes){NULL, 0};
@@ -219,6 +222,10 @@ struct sherd_store_ops {
      * or -EIO if the disk lacks it or does not give it, and -ENOMEM. */
     int (*load_slice)(struct sherd_store *s, void *handle, struct sherd_slice_range range,
                       zmq_msg_t *out);
+
+    /* Likewise with the location of that byte (coord/wire/location.h). Returns -ENOENT if the shard
+     * is not in its file yet. */
+    int (*locate)(struct sherd_store *s, void *handle, uint32_t first, zmq_msg_t *out);
 
     bool (*has_fetched)(const struct sherd_store *s, uint64_t ticket);
 

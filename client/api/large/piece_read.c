@@ -6,13 +6,17 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "client/api/client.h"
+#include "client/api/large/chunks.h"
+#include "client/api/large/local_shard.h"
+#include "client/base/clock.h"
 #include "client/engine/maps.h"
 #include "client/value/pieces.h"
 #include "coord/base/assert.h"
 
 enum {
     SLICE_TIMEOUT_MS = 500, /* then a whole read goes round the node */
+    LOCAL_BYTES_MIN = 128 << 10,
+    LOCAL_PAUSE_US = 10000000, /* after the nodes' files have turned out not to be at hand */
     SPANS_MAX = SHERD_VALUE_MAX / SHERD_BLOCK_BYTES + SHERD_SLOTS_MAX,
 };
 
@@ -25,6 +29,8 @@ struct sherd_piece_reading {
     size_t from, to, shard_size;
     uint8_t *blocks;
     unsigned waiting;
+    uint32_t missing; /* slots */
+    bool is_local;    /* the nodes name their files, and send no bytes */
     bool has_failed;
 
     struct sherd_op get;
@@ -102,9 +108,10 @@ static int read_whole(struct sherd_piece_reading *r)
 
 /* ---- slices ---- */
 
-static bool are_blocks_intact(const struct sherd_piece_reading *r)
+/* Those that begin at `from`, and further on before `to`. */
+static bool are_blocks_intact(const struct sherd_piece_reading *r, size_t from, size_t to)
 {
-    for (size_t at = r->from; at < r->to; at += SHERD_BLOCK_STRIDE) {
+    for (size_t at = from; at < to; at += SHERD_BLOCK_STRIDE) {
         size_t size = MIN(r->to - at, SHERD_BLOCK_STRIDE) - SHERD_BLOCK_CHECK_BYTES;
         const uint8_t *block = r->blocks + (at - r->from);
         struct sherd_bytes_reader check =
@@ -125,21 +132,68 @@ static struct sherd_slice_range slice_of(const struct sherd_piece_reading *r, si
     return (struct sherd_slice_range){(uint32_t)from, (uint32_t)(MAX(from, to) - from)};
 }
 
+static size_t block_start(size_t at) { return at - at % SHERD_BLOCK_STRIDE; }
+
+/* Its own blocks are checked at once, while they are in the processor's cache. */
+static int take_slice(struct sherd_piece_reading *r, size_t slot, struct sherd_bytes bytes)
+{
+    const struct sherd_slice_range slice = slice_of(r, slot);
+    uint8_t *to = r->blocks + (slice.first - r->from);
+    size_t end = slice.first + slice.size;
+    int rc = 0;
+
+    if (r->is_local)
+        rc = sherd_local_shard_read(bytes, to, slice.size);
+    else if (bytes.size == slice.size)
+        sherd_bytes_put(to, bytes);
+    else
+        rc = -EBADMSG;
+    if (rc < 0) return rc;
+    return are_blocks_intact(r, block_start(slice.first + SHERD_BLOCK_STRIDE - 1),
+                             end == r->to ? end : block_start(end))
+               ? 0
+               : -EBADMSG;
+}
+
+/* Those that lie in two shards or more. */
+static bool are_shared_blocks_intact(const struct sherd_piece_reading *r)
+{
+    for (size_t at = roundup(r->from + 1, r->shard_size); at < r->to; at += r->shard_size)
+        if (!are_blocks_intact(r, block_start(at), at)) return false;
+    return true;
+}
+
 /* A shard that is compressed, or has another code, gives bytes that fail the checks. */
 static void on_slice(void *context, const struct sherd_answer *a)
 {
     struct sherd_piece_reading *r = context;
     bool has_bytes = a && a->kind == SHERD_STATE && a->entry_count == 1 && a->entries[0].shard.data;
+    int rc = -EAGAIN;
 
-    if (has_bytes && a->entries[0].shard.size == slice_of(r, a->slot).size)
-        sherd_bytes_put(r->blocks + (slice_of(r, a->slot).first - r->from), a->entries[0].shard);
-    else
-        r->has_failed = true;
+    if (has_bytes && !r->has_failed && a->slot < SHERD_SLOTS_MAX &&
+        sherd_slots_has(r->missing, a->slot)) {
+        r->missing &= ~sherd_slot(a->slot);
+        rc = take_slice(r, a->slot, a->entries[0].shard);
+    }
+    r->has_failed |= rc < 0;
+    if (r->is_local && rc < 0 && rc != -EAGAIN)
+        sherd_client_carrier(r->client)->local_again_us = sherd_clock_now_us() + LOCAL_PAUSE_US;
     if (--r->waiting > 0) return;
-    if (!r->has_failed && are_blocks_intact(r))
+    if (!r->has_failed && are_shared_blocks_intact(r))
         end(r, SHERD_OK);
     else if (read_whole(r) < 0)
         end(r, SHERD_NO_MEMORY);
+}
+
+/* A tenant would pay twice whenever it fails, and the other kinds have no use for a file. */
+static bool may_read_locally(const struct sherd_piece_reading *r, const struct sherd_namespace *ns,
+                             const struct sherd_partition *p)
+{
+    return r->to - r->from > LOCAL_BYTES_MIN && ns->tier == SHERD_TIER_DISK && !ns->compress &&
+           ns->hot_percent == 0 && ns->tenant == 0 &&
+           sherd_clock_now_us() >= sherd_client_carrier(r->client)->local_again_us &&
+           sherd_local_shards_are_possible(sherd_engine_map(sherd_client_engine(r->client)), p,
+                                           p->k);
 }
 
 /* Returns false if no node was asked. */
@@ -148,22 +202,25 @@ static bool ask_for_slices(struct sherd_piece_reading *r)
     struct sherd_engine *e = sherd_client_engine(r->client);
     const struct sherd_map *map = sherd_engine_map(e);
     uint8_t key[SHERD_KEY_BYTES_MAX];
-    struct sherd_ns_rules rules;
+    const struct sherd_namespace *ns =
+        sherd_chunks_namespace(r->client, sherd_ns_number(r->read->ns));
 
-    if (!sherd_ns_rules(r->client, r->read->ns, &rules) || rules.engine != SHERD_NS_EC)
-        return false;
+    if (!ns || ns->strategy == SHERD_STRATEGY_RAFT) return false;
 
     struct sherd_request request = {
         .kind = SHERD_READ,
         .flags = SHERD_WITH_SHARD | SHERD_SLICED,
-        .key = {key, sherd_key_in_space((uint16_t)(sherd_ns_number(rules.number) - 1),
-                sherd_ns_is_reserved(r->read->ns), key_of(r->read), key)},
+        .key = {key, sherd_key_in_space(ns->id, sherd_ns_is_reserved(r->read->ns), key_of(r->read),
+                key)},
         .shard_frame = -1
     };
     const struct sherd_partition *p =
         sherd_map_find(map, request.key, sherd_maps_hash_key(map, request.key));
 
-    r->blocks = p->k != 0 ? calloc(1, r->to - r->from) : nullptr;
+    if (p->k == 0) return false;
+    r->is_local = may_read_locally(r, ns, p);
+    if (r->is_local) request.flags |= SHERD_LOCATED;
+    if (r->is_local || r->to - r->from <= r->stored_size / 2) r->blocks = malloc(r->to - r->from);
     if (!r->blocks) return false;
     r->shard_size = sherd_ecc_shard_size(p->k, r->stored_size);
     request.epoch = p->epoch;
@@ -179,6 +236,7 @@ static bool ask_for_slices(struct sherd_piece_reading *r)
                         !sherd_engine_is_reachable(e, node) || sherd_engine_is_slow(e, node) ||
                         sherd_engine_call(e, node, &request, SLICE_TIMEOUT_MS, on_slice, r) < 0;
         r->waiting += !r->has_failed;
+        r->missing |= sherd_slot(request.slot);
     }
     return r->waiting > 0;
 }
@@ -199,8 +257,7 @@ int sherd_piece_read_submit(struct sherd_client *c, struct sherd_piece_read *rea
     r->to = MIN(howmany(read->first + read->length, SHERD_BLOCK_BYTES) * SHERD_BLOCK_STRIDE,
                 r->stored_size);
     read->span_count = 0;
-    if (!read->site.is_plain && r->to - r->from <= r->stored_size / 2 && ask_for_slices(r))
-        return 0;
+    if (!read->site.is_plain && ask_for_slices(r)) return 0;
 
     int rc = read_whole(r);
 

@@ -25,8 +25,9 @@ struct sherd_piece_read {
     struct sherd_piece_reading *internal;
 };
 
-/* If at most half of the piece's blocks are wanted, it asks only for those. Whenever that fails, it
- * reads the whole value, which repairs or reports damage. Returns 0 or a negative errno. */
+/* If at most half of the piece's blocks are wanted, it asks only for those. If the nodes are on
+ * this host, it reads their files. Whenever one of these fails, it reads the whole value, which
+ * repairs or reports damage. Returns 0 or a negative errno. */
 [[nodiscard]] int sherd_piece_read_submit(struct sherd_client *c, struct sherd_piece_read *read);
 
 /* Lets go of a read that is under way. Call it in the thread of its client. */

@@ -70,7 +70,7 @@ void sherd_blob_set_carrier(struct sherd_client *c,
                             bool (*carry)(void *context, struct sherd_piece_job *job),
                             void *context)
 {
-    *sherd_client_carrier(c) = (struct sherd_carrier){carry, context};
+    *sherd_client_carrier(c) = (struct sherd_carrier){.carry = carry, .context = context};
 }
 
 enum sherd_space_verdict sherd_space_wait_judge(struct sherd_space_wait *wait)

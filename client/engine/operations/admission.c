@@ -108,6 +108,7 @@ static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sh
     op->keeps_chunks = user->kind == SHERD_OP_TOUCH;
     op->ask_all = plan.ask_all;
     op->is_unnoticed = a->is_server;
+    op->verifies_whole = user->internal_shards != NULL;
     op->ack_quorum = user->ack_quorum;
     op->tag = sherd_run_tag(run);
     op->key_hash = sherd_maps_hash_key(a->current->map, op->key);

@@ -84,6 +84,16 @@ static inline bool sherd_congestion_is_full(const struct sherd_congestion *c)
            SHERD_CONGESTION_BASE_BYTES + sherd_pace_bytes(&c->arrived);
 }
 
+/* A disk is quickest with groups of several megabytes, and a write is under way until its sync. So
+ * where much arrives, bulky writes may queue four times as long. */
+static inline bool sherd_congestion_is_full_for_bulk(const struct sherd_congestion *c)
+{
+    uint64_t arrived = sherd_pace_bytes(&c->arrived);
+
+    return sherd_congestion_is_full(c) &&
+           sherd_pace_bytes(&c->flying) + 2 * (uint64_t)SHERD_CONGESTION_BASE_BYTES >= 4 * arrived;
+}
+
 /* Where more is asked than the link carries, the first in line is always about to run out of time:
  * started, it would use the link in vain, and so would each after it. Who has most of its time left
  * is started in any case, so that a mean from worse times is put right. */

@@ -7,6 +7,7 @@
 enum {
     PERIOD_US = 10000,                 /* of the in-flight limit */
     WEIGHT_MAX = SHERD_PACE_BYTES / 4, /* of the largest values, too, several are under way */
+    BULK_BYTES = 1 << 20,
     FEARED_BYTES = SHERD_CONGESTION_BASE_BYTES / 8, /* a client begins with eight reads */
 };
 
@@ -51,8 +52,11 @@ static bool is_subject_to_window(const struct sherd_flow *flow, const struct she
 
 bool sherd_flow_must_wait_for_link(const struct sherd_flow *flow, const struct sherd_op *op)
 {
-    return sherd_congestion_is_full(&flow->congestion) && is_subject_to_window(flow, op) &&
-           sherd_peers_are_loaded(flow->peers);
+    bool is_full = op->value.size >= BULK_BYTES
+                       ? sherd_congestion_is_full_for_bulk(&flow->congestion)
+                       : sherd_congestion_is_full(&flow->congestion);
+
+    return is_full && is_subject_to_window(flow, op) && sherd_peers_are_loaded(flow->peers);
 }
 
 bool sherd_flow_is_too_late(const struct sherd_flow *flow, const struct sherd_op *op,

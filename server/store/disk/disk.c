@@ -297,6 +297,20 @@ static int disk_load_slice(struct sherd_store *s, void *handle, struct sherd_sli
     return leave(d, sherd_disk_fetcher_shard(&enter(d)->fetcher, &part, false, out));
 }
 
+static int disk_locate(struct sherd_store *s, void *handle, uint32_t first, zmq_msg_t *out)
+{
+    const struct sherd_disk_state *state = &engine_of(s)->state;
+    uint64_t address = disk_of(s)->addresses[(uint8_t *)handle - disk_of(s)->handles];
+    const struct sherd_disk_segment *segment =
+        sherd_disk_segments_find(&state->totals.segments, address);
+
+    if (!segment || address >= state->log.durable_end) return -ENOENT;
+    disk_of(s)->engine.was_read = true;
+    return sherd_disk_folder_locate(&state->folder, segment->start,
+                                    address - segment->start + SHERD_DISK_HEADER_BYTES + first,
+                                    out);
+}
+
 static void disk_expect(struct sherd_store *s, const struct sherd_store_key *keys, size_t count)
 {
     for (unsigned step = 0; step < 2; step++)
@@ -700,6 +714,7 @@ static const struct sherd_store_ops ops = {
     .summary = disk_summary,
     .step = disk_step,
     .load_slice = disk_load_slice,
+    .locate = disk_locate,
     .has_fetched = disk_has_fetched,
     .is_durable = disk_is_durable,
     .next_of_hash = disk_next_of_hash,

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "coord/base/bytes.h"
+#include "coord/wire/location.h"
 #include "server/common/directory.h"
 #include "server/store/store.h"
 
@@ -22,7 +23,7 @@
 #define IDENTITY "identity"
 #define UNCLEAN  "unclean"
 #define HEADROOM "headroom"
-#define SEGMENT  "segment-"
+#define SEGMENT  SHERD_SEGMENT_PREFIX
 
 enum {
     FORMAT = 8,
@@ -123,7 +124,8 @@ int sherd_disk_folder_open(struct sherd_disk_folder *f, const char *directory)
 
     if (rc < 0) return rc;
     f->path = strdup(directory);
-    if (!f->path) return -ENOMEM;
+    f->real_path = realpath(directory, nullptr);
+    if (!f->path || !f->real_path) return -errno;
     f->lock = sherd_directory_lock(directory);
     if (f->lock < 0) return f->lock;
     f->fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -135,6 +137,7 @@ void sherd_disk_folder_close(struct sherd_disk_folder *f)
     if (f->fd >= 0) close(f->fd);
     if (f->lock >= 0) close(f->lock);
     free(f->path);
+    free(f->real_path);
 }
 
 const char *sherd_disk_folder_path(const struct sherd_disk_folder *f, const char *name,
@@ -252,6 +255,18 @@ int sherd_disk_folder_open_segment(const struct sherd_disk_folder *f, uint64_t s
     char name[NAME_BYTES_MAX];
 
     return open_file(f, name_of(start, name), flags);
+}
+
+int sherd_disk_folder_locate(const struct sherd_disk_folder *f, uint64_t start, uint64_t offset,
+                             zmq_msg_t *out)
+{
+    char name[NAME_BYTES_MAX];
+    size_t size = strlen(f->real_path) + 1 + strlen(name_of(start, name)) + 1;
+
+    if (zmq_msg_init_size(out, sizeof(offset) + size) < 0) return -ENOMEM;
+    (void)snprintf((char *)sherd_bytes_put_u64(zmq_msg_data(out), offset), size, "%s/%s",
+                   f->real_path, name);
+    return 0;
 }
 
 int sherd_disk_folder_remove_segment(const struct sherd_disk_folder *f, uint64_t start)

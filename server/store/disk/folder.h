@@ -7,13 +7,14 @@
 
 #include <sherd/base.h>
 #include <stdint.h>
+#include <zmq.h>
 
 enum { SHERD_DISK_PATH_BYTES_MAX = 1100 };
 
 struct sherd_disk_folder {
-    char *path;
-    int lock; /* descriptor, or -1 */
-    int fd;   /* of the directory, or -1; it stays valid if the directory is renamed */
+    char *path, *real_path; /* as it was given, and without links */
+    int lock;               /* descriptor, or -1 */
+    int fd; /* of the directory, or -1; it stays valid if the directory is renamed */
     uint64_t identity;
 };
 
@@ -59,6 +60,10 @@ int sherd_disk_folder_remove_tree(const struct sherd_disk_folder *f, const char 
 /* Segments are named after their first address. Opening returns a descriptor. */
 int sherd_disk_folder_open_segment(const struct sherd_disk_folder *f, uint64_t start, int flags);
 int sherd_disk_folder_remove_segment(const struct sherd_disk_folder *f, uint64_t start);
+
+/* Initializes *out with the location of a byte (coord/wire/location.h). It does not wait. */
+int sherd_disk_folder_locate(const struct sherd_disk_folder *f, uint64_t start, uint64_t offset,
+                             zmq_msg_t *out);
 
 /* Calls `each` for the segment files in any order, until it fails. */
 int sherd_disk_folder_list_segments(const struct sherd_disk_folder *f,

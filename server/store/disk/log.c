@@ -15,6 +15,8 @@ enum {
     KEPT_BYTES = 256 << 10, /* of a buffer, while the log is idle */
     HEADROOM_STEP_BYTES = 64 << 10,
     RETRY_US = 1000000,
+    PAGE_BYTES = 4096,
+    BULK_BYTES_MIN = 128 << 10, /* of a shard that goes past the page cache */
 };
 
 /* ---- the worker ---- */
@@ -47,6 +49,27 @@ static int open_file(struct sherd_disk_log *log, uint64_t segment)
     return MIN(log->file.fd, 0);
 }
 
+/* Large shards would push all else out of the page cache, and filling it costs more than all other
+ * work on them. So whole pages go directly to the device, if the file system allows that. */
+static int write_items(int fd, const struct sherd_disk_group *g, bool may_be_direct)
+{
+    const uint8_t *data = g->items.data;
+    uint64_t offset = g->start - g->segment;
+    size_t done = 0, head = -offset % PAGE_BYTES;
+
+    if (may_be_direct && g->bulk_bytes > g->items.size / 2 && fcntl(fd, F_SETFL, O_DIRECT) == 0) {
+        struct sherd_bytes pages = {data + head, (g->items.size - head) / PAGE_BYTES * PAGE_BYTES};
+        int rc = sherd_disk_write_at(fd, pages, offset + head);
+
+        if (fcntl(fd, F_SETFL, 0) < 0) return -errno;
+        if (rc == 0) rc = sherd_disk_write_at(fd, (struct sherd_bytes){data, head}, offset);
+        if (rc < 0 && rc != -EINVAL) return rc;
+        if (rc == 0) done = head + pages.size;
+    }
+    return sherd_disk_write_at(fd, (struct sherd_bytes){data + done, g->items.size - done},
+                               offset + done);
+}
+
 static int write_group(struct sherd_disk_log *log, const struct sherd_disk_group *g)
 {
     uint64_t offset = g->start - g->segment, now_us = sherd_clock_now_us();
@@ -61,7 +84,7 @@ static int write_group(struct sherd_disk_log *log, const struct sherd_disk_group
     if (log->file.has_remains && lseek(log->file.fd, 0, SEEK_END) != (off_t)offset &&
         ftruncate(log->file.fd, (off_t)offset) < 0)
         return -errno;
-    rc = sherd_disk_write_at(log->file.fd, sherd_disk_buffer_view(&g->items), offset);
+    rc = write_items(log->file.fd, g, log->sync_ms == 0);
     if (rc == 0 && log->sync_ms != 0 && log->file.dirty_us == 0) log->file.dirty_us = now_us;
     if (rc == 0 && now_us - log->file.dirty_us >= log->sync_ms * UINT64_C(1000))
         rc = sync_file(log);
@@ -88,7 +111,7 @@ static void run(struct sherd_disk_job *job)
 
 static void empty(struct sherd_disk_group *g)
 {
-    g->items.size = g->changes.size = 0;
+    g->items.size = g->changes.size = g->bulk_bytes = 0;
     g->began_us = 0;
     g->has_new_shards = g->has_changes = false;
 }
@@ -136,8 +159,11 @@ void sherd_disk_log_init(struct sherd_disk_log *log, const struct sherd_disk_fol
 
 static void free_buffers(struct sherd_disk_group *g, size_t kept)
 {
-    if (g->items.capacity >= kept) sherd_disk_buffer_fini(&g->items);
     if (g->changes.capacity >= kept) sherd_disk_buffer_fini(&g->changes);
+    if (g->items.capacity < kept) return;
+    free(g->pages);
+    g->pages = nullptr;
+    g->items = (struct sherd_disk_buffer){};
 }
 
 void sherd_disk_log_fini(struct sherd_disk_log *log)
@@ -152,6 +178,26 @@ void sherd_disk_log_fini(struct sherd_disk_log *log)
     free_buffers(&log->written, 0);
 }
 
+static int reserve_items(struct sherd_disk_group *g, size_t more)
+{
+    size_t skew = (g->start - g->segment) % PAGE_BYTES;
+
+    SHERD_ASSERT(g->items.size == 0 || g->items.data == g->pages + skew);
+    if (g->items.capacity - g->items.size < more) {
+        size_t capacity =
+            roundup(MAX(g->items.size + more, 2 * g->items.capacity), (size_t)PAGE_BYTES);
+        uint8_t *pages = aligned_alloc(PAGE_BYTES, PAGE_BYTES + capacity);
+
+        if (!pages) return -ENOMEM;
+        sherd_bytes_put(pages + skew, sherd_disk_buffer_view(&g->items));
+        free(g->pages);
+        g->pages = pages;
+        g->items.capacity = capacity;
+    }
+    g->items.data = g->pages + skew;
+    return 0;
+}
+
 static int reserve(struct sherd_disk_group *g, size_t shard_size, size_t change_bytes)
 {
     change_bytes += SHERD_DISK_CHANGE_HEAD_BYTES + 1 + sizeof(struct sherd_disk_trace);
@@ -162,9 +208,7 @@ static int reserve(struct sherd_disk_group *g, size_t shard_size, size_t change_
 
     int rc = sherd_disk_buffer_reserve(&g->changes, change_bytes);
 
-    return rc < 0 ? rc
-                  : sherd_disk_buffer_reserve(&g->items,
-                                              SHERD_DISK_HEADER_BYTES + shard_size + commit);
+    return rc < 0 ? rc : reserve_items(g, SHERD_DISK_HEADER_BYTES + shard_size + commit);
 }
 
 int sherd_disk_log_reserve(struct sherd_disk_log *log, size_t shard_size, size_t change_bytes)
@@ -200,6 +244,7 @@ void sherd_disk_log_add_shard(struct sherd_disk_log *log, struct sherd_disk_name
     sherd_bytes_put(items->data + items->size + SHERD_DISK_HEADER_BYTES, shard);
     items->size += SHERD_DISK_HEADER_BYTES + shard.size;
     SHERD_ASSERT(items->size <= items->capacity);
+    if (shard.size >= BULK_BYTES_MIN) log->open.bulk_bytes += shard.size;
     note_appended(log);
 }
 

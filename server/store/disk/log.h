@@ -15,9 +15,11 @@
 struct sherd_disk_group {
     uint64_t segment, start; /* the addresses of its segment and of its first item */
     struct sherd_disk_buffer items, changes;
-    uint64_t began_us;                      /* of its first change; 0: it is empty */
-    bool has_new_shards;                    /* then it must leave the headroom alone */
-    bool has_changes;                       /* besides those that the log adds or repeats */
+    uint8_t *pages;      /* of `items`, which begin as far into a page as they will in their file */
+    size_t bulk_bytes;   /* of its large shards */
+    uint64_t began_us;   /* of its first change; 0: it is empty */
+    bool has_new_shards; /* then it must leave the headroom alone */
+    bool has_changes;    /* besides those that the log adds or repeats */
     struct sherd_store_undecided undecided; /* before its first change */
 };
 
