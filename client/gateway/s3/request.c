@@ -54,7 +54,7 @@ bool s3_request_await(struct s3_request *r, int rc)
 void s3_request_stream(struct s3_request *r, struct s3_writer *writer)
 {
     r->sink = writer;
-    s3_body_lend_hashes(r->body, s3_writer_hashes(writer));
+    s3_body_lend_hashes(r->body, s3_writer_hashes(writer), s3_writer_chain(writer));
 }
 
 void s3_fail_writer(struct s3_request *r, enum sherd_outcome outcome)

@@ -156,12 +156,14 @@ bool s3_body_want_checksum(struct s3_body *body, enum s3_algorithm algorithm)
     return algorithm == S3_ALGORITHM_NONE || algorithm == body->checksum.algorithm;
 }
 
-void s3_body_lend_hashes(struct s3_body *body, struct s3_hashes *out)
+void s3_body_lend_hashes(struct s3_body *body, struct s3_hashes *out, struct s3_chain *chain)
 {
     *out = (struct s3_hashes){
         {[S3_HASH_ETAG] = body->md5_hash, [S3_HASH_CHECKSUM] = body->checksum_hash}
     };
-    if (body->has_sha256) out->of[S3_HASH_PAYLOAD] = body->payload_hash;
+    out->of[S3_HASH_PAYLOAD] = body->payload_hash;
+    chain->signature = body->signature;
+    if (body->has_signed_chunks) body->chain = chain;
     s3_body_return_hashes(body, &(struct s3_hashes){});
 }
 
@@ -185,6 +187,16 @@ static const struct s3_refusal *check_signature(struct s3_body *body, bool is_tr
     return &bad_signature;
 }
 
+/* What follows the last chunk is chained to the signature that the client has stated. */
+static const struct s3_refusal *lend_chunk(struct s3_body *body)
+{
+    memcpy(body->signature.value, body->sha256, sizeof(body->sha256));
+    if (!s3_chain_add(body->chain, body->received + body->chunk_left, body->sha256))
+        S3_REFUSE(403, "InvalidChunkSizeError",
+                  "All chunks but the last must have at least 8 KiB.");
+    return body->chain->is_broken ? &bad_signature : NULL;
+}
+
 static const struct s3_refusal *take_chunk_size(struct s3_body *body, struct sherd_bytes line)
 {
     if (!s3_span_to_number(s3_span_cut(&line, ';'), 16, &body->chunk_left)) return &bad_chunk;
@@ -194,7 +206,7 @@ static const struct s3_refusal *take_chunk_size(struct s3_body *body, struct she
     if (body->chunk_left > body->size - body->received) return &incomplete;
     if (body->chunk_left != 0) {
         body->state = S3_BODY_CHUNK_DATA;
-        return NULL;
+        return body->chain ? lend_chunk(body) : NULL;
     }
     body->state = body->has_trailer ? S3_BODY_TRAILER : S3_BODY_DONE;
     return check_signature(body, false);
@@ -232,7 +244,8 @@ static const struct s3_refusal *take_line(struct s3_body *body, struct sherd_byt
     if (body->state == S3_BODY_CHUNK_SIZE) return take_chunk_size(body, line);
     if (body->state == S3_BODY_CHUNK_END) {
         body->state = S3_BODY_CHUNK_SIZE;
-        return line.size == 0 ? check_signature(body, false) : &bad_chunk;
+        if (line.size != 0) return &bad_chunk;
+        return body->chain ? NULL : check_signature(body, false);
     }
     if (line.size == 0) return ++body->blank_lines <= BLANK_LINES_MAX ? NULL : &bad_trailer;
     if (body->state == S3_BODY_TRAILER) return take_trailer(body, line);
@@ -274,7 +287,7 @@ const struct s3_refusal *s3_body_read(struct s3_body *body, struct sherd_bytes *
     if (size > body->size - body->received) return &incomplete;
     body->received += size;
     s3_hash_add(&body->md5_hash, input->data, size);
-    s3_hash_add(&body->payload_hash, input->data, size);
+    if (!body->chain) s3_hash_add(&body->payload_hash, input->data, size);
     s3_hash_add(&body->checksum_hash, input->data, size);
     data->size = size;
     *input = (struct sherd_bytes){(const char *)input->data + size, input->size - size};
@@ -310,5 +323,6 @@ const struct s3_refusal *s3_body_end(struct s3_body *body)
         (body->size != S3_SIZE_UNKNOWN && body->size != body->received))
         return &incomplete;
     body->size = body->received;
+    if (body->chain && body->chain->is_broken) return &bad_signature;
     return check_digests(body);
 }

@@ -10,7 +10,7 @@
 #ifndef SHERD_CLIENT_GATEWAY_S3_AUTH_BODY_H
 #define SHERD_CLIENT_GATEWAY_S3_AUTH_BODY_H
 
-#include "client/gateway/s3/auth/signature.h"
+#include "client/gateway/s3/auth/chain.h"
 
 #define S3_SIZE_UNKNOWN UINT64_MAX
 
@@ -32,7 +32,7 @@ enum s3_body_state {
     S3_BODY_DONE,
 };
 
-/* It holds no resources and borrows nothing, so it needs no clean-up. */
+/* It holds no resources, so it needs no clean-up. */
 struct s3_body {
     /* After s3_body_init(): the decoded size that the headers promise, or S3_SIZE_UNKNOWN. A body
      * of another size is refused. After s3_body_end(): the size. */
@@ -51,6 +51,7 @@ struct s3_body {
     struct s3_hash md5_hash, payload_hash, checksum_hash;
     uint8_t sha256[S3_SHA256_SIZE]; /* the expected hash, or the signature of the chunk */
     struct s3_signature signature;
+    struct s3_chain *chain; /* not NULL: the chunks are hashed elsewhere */
     size_t line_size;
     char line[S3_BODY_LINE_MAX];
 };
@@ -64,8 +65,8 @@ const struct s3_refusal *s3_body_init(struct s3_body *body, const struct s3_mess
 bool s3_body_want_checksum(struct s3_body *body, enum s3_algorithm algorithm);
 
 /* For a caller that hashes the payload itself. It takes the hashes before the first read, and gives
- * them back before the end. The body goes on checking the signatures of chunks. */
-void s3_body_lend_hashes(struct s3_body *body, struct s3_hashes *out);
+ * them back before the end. The signatures of chunks then go through `chain`, which must stay. */
+void s3_body_lend_hashes(struct s3_body *body, struct s3_hashes *out, struct s3_chain *chain);
 void s3_body_return_hashes(struct s3_body *body, const struct s3_hashes *hashes);
 
 /* Consumes at least one byte from the front of *input, which is not empty. *data is set to the

@@ -69,7 +69,7 @@ static void hash_next_blocks(const struct batch *b)
             hashes[lanes] = job->hash;
             data[lanes++] = job->blocks;
         } else {
-            s3_hash_add(job->hash, job->blocks, size);
+            s3_stretch_hash(&job->stretch, job->hash, job->blocks, size);
         }
         job->blocks += sherd_piece_stored_size(size);
         job->size -= size;

@@ -7,15 +7,16 @@
 #define SHERD_CLIENT_GATEWAY_S3_STORE_HASHERS_H
 
 #include "client/gateway/core/loop.h"
-#include "client/gateway/s3/auth/hash.h"
+#include "client/gateway/s3/auth/chain.h"
 
 /* The owner sets the first group of members, with the errand's `done`, and zeroes the rest. A hash
  * has one job at a time, and only its last may have a size that is no multiple of a block's. */
 struct s3_hash_job {
     struct gateway_errand errand;
     struct s3_hash *hash;
-    const uint8_t *blocks; /* with their checks, as in sherd/blob.h */
-    size_t size;           /* without those */
+    const uint8_t *blocks;     /* with their checks, as in sherd/blob.h */
+    size_t size;               /* without those */
+    struct s3_stretch stretch; /* its cuts, if it has any */
     bool is_urgent;
 
     bool is_taken;

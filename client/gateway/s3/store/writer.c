@@ -14,6 +14,7 @@ struct s3_writer {
     struct s3_key claim_key;
 
     struct s3_hashes hashes;
+    struct s3_chain chain;
     struct s3_hash_job jobs[S3_HASHES];
     unsigned job_count; /* that are out, for the first piece that is not released */
 
@@ -31,6 +32,7 @@ static void on_hashed(struct gateway_errand *errand)
 
     errand->context = nullptr;
     if (--w->job_count > 0) return;
+    s3_chain_verify(&w->chain);
     sherd_blob_writer_release(w->pieces);
     advance(w);
 }
@@ -54,6 +56,7 @@ static void hash_due(struct s3_writer *w)
             .size = piece.size,
             .is_urgent = is_urgent
         };
+        if (i == S3_HASH_PAYLOAD) job->stretch = s3_chain_take(&w->chain, piece.size);
         w->job_count++;
         s3_hashers_add(w->loop, job);
     }
@@ -76,6 +79,7 @@ static void advance(void *context)
 
     if (w->is_freed && w->job_count == 0) {
         sherd_blob_writer_free(w->pieces, w->is_published);
+        s3_chain_fini(&w->chain);
         free(w);
     } else if (!done) {
         hash_due(w);
@@ -137,6 +141,8 @@ void s3_writer_free(struct s3_writer *w)
 }
 
 struct s3_hashes *s3_writer_hashes(struct s3_writer *w) { return &w->hashes; }
+
+struct s3_chain *s3_writer_chain(struct s3_writer *w) { return &w->chain; }
 
 enum sherd_outcome s3_writer_add(struct s3_writer *w, struct sherd_bytes bytes)
 {

@@ -9,7 +9,7 @@
 
 #include <sherd/async.h>
 
-#include "client/gateway/s3/auth/hash.h"
+#include "client/gateway/s3/auth/chain.h"
 #include "client/gateway/s3/store/head.h"
 
 /* That a writer holds at most, beside its share of the process's budget. */
@@ -31,6 +31,9 @@ void s3_writer_free(struct s3_writer *w);
 /* The hashes that it adds the bytes to. Set them before the first bytes, and read them after
  * S3_WRITER_HASHED. */
 struct s3_hashes *s3_writer_hashes(struct s3_writer *w);
+
+/* The cuts in S3_HASH_PAYLOAD. They are all verified after S3_WRITER_HASHED. */
+struct s3_chain *s3_writer_chain(struct s3_writer *w);
 
 /* Copies the bytes, of which there should be at most a piece. All calls together must not bring
  * more than the blob's size. Returns OK or the failure. */
