@@ -32,6 +32,7 @@ struct sherd_carrier {
     bool (*carry)(void *context, struct sherd_piece_job *job); /* NULL: in its own thread */
     void *context;
     uint64_t local_again_us; /* until then it does not try to read the files of nodes */
+    uint64_t local_pause_us;
 };
 
 struct sherd_carrier *sherd_client_carrier(struct sherd_client *c);

@@ -150,6 +150,7 @@ struct sherd_operation {
     uint64_t own_clock;   /* SET, UPDATE: of the only attempt. If that fails: CONFLICT, for lack of
                              nodes NO_QUORUM, of its `home` LOST; and `attempt` is not zero */
     uint32_t own_epoch;   /* SET: ... which is made in this epoch or never */
+    bool guesses_absent;  /* UPDATE without `expected`: the first attempt needs no read */
     bool promises_first;  /* with own_clock: ... after a PROMISE that finds what is expected */
     uint64_t asker_clock; /* of the transaction that asks: it does not wait for an older one */
     bool is_provisional;  /* SET, UPDATE: PREPARE only: its transaction is decided elsewhere */

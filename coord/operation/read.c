@@ -84,14 +84,19 @@ void sherd_op_update(struct sherd_turn *t)
 
     sherd_op_bind(t);
     reachable = sherd_slots_count(op->partition->voters & t->env->reachable);
-    /* A newer write can only be of this epoch, and f voters are enough to meet it. */
-    if (op->want_value || sherd_ballot_is_zero(op->expected) || op->partition->lost ||
-        op->expected.epoch != op->partition->epoch ||
+    /* A newer write can only be of this epoch, and f voters are enough to meet it. So they are to
+     * meet any value at all, once no older epoch is open. */
+    bool is_of_epoch = sherd_ballot_is_zero(op->expected)
+                           ? op->guesses_absent && op->partition->open_count == 1
+                           : op->expected.epoch == op->partition->epoch;
+
+    if (op->want_value || !is_of_epoch || op->partition->lost ||
         reachable < sherd_partition_quorum(op->partition).f) {
         sherd_op_read(t);
         return;
     }
-    op->unread = op->exists = true;
+    op->unread = true;
+    op->exists = !sherd_ballot_is_zero(op->expected);
     op->version = op->expected;
     op->found = (struct sherd_meta){0};
     compute(t);

@@ -238,6 +238,8 @@ static void on_write_dead(struct sherd_turn *t)
         sherd_op_wait(t, SHERD_PHASE_PROMISING, sherd_op_backoff_us(t));
     } else if (sherd_writer_met_stale(w)) {
         sherd_op_refresh(t, sherd_op_first_phase(op), sherd_writer_met_stale(w));
+    } else if (w->reason == SHERD_REASON_VERSION && op->unread && !op->exists) {
+        sherd_op_wait(t, SHERD_PHASE_READING, 0); /* a wrong guess, and no race */
     } else if (may_retry_quickly(op)) {
         /* 0, not 1: it is to leave with what its owner sends next. Yet in a step of its own, as an
          * ABORT among the effects of this one is still to be made from the writer. */

@@ -169,7 +169,8 @@ static bool meets_expect(const struct step *s)
     const struct sherd_entry *e = highest(s);
 
     /* A learner may not have it yet, and is never counted. */
-    if ((s->r->flags & SHERD_UNREAD) && s->env->voter) return e && is_expected_value(s, e);
+    if ((s->r->flags & SHERD_UNREAD) && s->env->voter)
+        return sherd_ballot_is_zero(s->r->expect) ? !e : e && is_expected_value(s, e);
     if (!e)
         return sherd_ballot_is_zero(s->r->expect) || (s->r->flags & SHERD_READ_ABSENT) ||
                !s->env->clean || sherd_ballot_compare(s->r->expect, s->env->floor) > 0;

@@ -113,7 +113,7 @@ enum sherd_request_flags {
     SHERD_UNNOTICED =
         64,             /* READ: no user asks, so the value gets no warmer (server/cache/evict.h) */
     SHERD_UNREAD = 128, /* PREPARE with `expect`: the sender knows that version and did not read it
-                           now: it must be the newest here, and a value */
+                           now: it must be the newest here, and a value. Zero: there is no entry */
     /* PREPARE with `expect`, and the PROMISE before an own write: the key was read as without a
      * value. The bit is an ABORT's. */
     SHERD_READ_ABSENT = SHERD_OUTVOTED,

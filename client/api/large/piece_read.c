@@ -16,7 +16,9 @@
 enum {
     SLICE_TIMEOUT_MS = 500, /* then a whole read goes round the node */
     LOCAL_BYTES_MIN = 128 << 10,
-    LOCAL_PAUSE_US = 10000000, /* after the nodes' files have turned out not to be at hand */
+    /* After a node's file was not at hand. It doubles while that goes on. */
+    LOCAL_PAUSE_US_MIN = 20000,
+    LOCAL_PAUSE_US_MAX = 60000000,
     SPANS_MAX = SHERD_VALUE_MAX / SHERD_BLOCK_BYTES + SHERD_SLOTS_MAX,
 };
 
@@ -163,6 +165,16 @@ static bool are_shared_blocks_intact(const struct sherd_piece_reading *r)
     return true;
 }
 
+static void note_local_read(struct sherd_carrier *c, bool has_worked)
+{
+    if (has_worked) {
+        c->local_pause_us = 0;
+    } else if (sherd_clock_now_us() >= c->local_again_us) {
+        c->local_pause_us = MIN(MAX(2 * c->local_pause_us, LOCAL_PAUSE_US_MIN), LOCAL_PAUSE_US_MAX);
+        c->local_again_us = sherd_clock_now_us() + c->local_pause_us;
+    }
+}
+
 /* A shard that is compressed, or has another code, gives bytes that fail the checks. */
 static void on_slice(void *context, const struct sherd_answer *a)
 {
@@ -176,8 +188,7 @@ static void on_slice(void *context, const struct sherd_answer *a)
         rc = take_slice(r, a->slot, a->entries[0].shard);
     }
     r->has_failed |= rc < 0;
-    if (r->is_local && rc < 0 && rc != -EAGAIN)
-        sherd_client_carrier(r->client)->local_again_us = sherd_clock_now_us() + LOCAL_PAUSE_US;
+    if (r->is_local && rc != -EAGAIN) note_local_read(sherd_client_carrier(r->client), rc == 0);
     if (--r->waiting > 0) return;
     if (!r->has_failed && are_shared_blocks_intact(r))
         end(r, SHERD_OK);

@@ -109,6 +109,7 @@ static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sh
     op->ask_all = plan.ask_all;
     op->is_unnoticed = a->is_server;
     op->verifies_whole = user->internal_shards != NULL;
+    op->guesses_absent = user->kind == SHERD_OP_ADD && user->is_likely_new && !run->awaits_fetch;
     op->ack_quorum = user->ack_quorum;
     op->tag = sherd_run_tag(run);
     op->key_hash = sherd_maps_hash_key(a->current->map, op->key);

@@ -200,7 +200,10 @@ static void *start_server(struct gateway_thread *thread, bool is_encrypted)
         .service = &service, .thread = thread, .is_encrypted = is_encrypted, .needs_sign_in = true};
     server->buckets = s3_buckets_new(gateway_loop_client(thread->loop));
     server->verifier = s3_verifier_new();
-    if (server->buckets && server->verifier && web_daemon_start(&server->daemon)) return server;
+    if (server->buckets && server->verifier && web_daemon_start(&server->daemon)) {
+        s3_convoy_init(&server->convoy, thread->loop);
+        return server;
+    }
     log_error("cannot start the S3 server");
     stop(server);
     return NULL;

@@ -5,12 +5,14 @@
 
 #include "client/gateway/s3/buckets.h"
 #include "client/gateway/s3/routes.h"
+#include "client/gateway/s3/store/convoy.h"
 #include "client/gateway/web/daemon.h"
 
 struct s3_server {
     struct web_daemon daemon;
     struct s3_buckets *buckets;
     struct s3_verifier *verifier;
+    struct s3_convoy convoy;
 };
 
 struct s3_exchange {

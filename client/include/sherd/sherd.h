@@ -201,6 +201,9 @@ struct sherd_op {
     /* In a namespace with an origin: a key that is not cached counts as having no value. Such a
      * write is UNSUPPORTED if the namespace's writes go to the origin. */
     bool skip_origin;
+    /* ADD: the key most likely has no value. That saves a round trip if it is so, and otherwise costs
+     * one, and a write on each node. */
+    bool is_likely_new;
     uint8_t near_use; /* GET: enum sherd_near_use */
     int64_t delta;
     uint64_t ttl_ms; /* writes: 0: as the namespace or else default_ttl says; INCREMENT,

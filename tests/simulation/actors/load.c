@@ -185,7 +185,10 @@ static void expect_value(struct sim_op *o, struct history_call *call)
     struct sim_cluster *c = o->client->cluster;
 
     o->expect = SHERD_BALLOT_ZERO;
-    if (sim_below(&c->world, 5) == 0) return; /* only if there is no value */
+    if (sim_below(&c->world, 5) == 0) { /* only if there is no value */
+        o->op.guesses_absent = sim_below(&c->world, 2) == 0;
+        return;
+    }
     o->expect = o->client->known[o->key];
     o->expect_value = o->client->known_value[o->key];
     call->expect = value_of(o->expect_value);

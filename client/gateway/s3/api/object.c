@@ -3,6 +3,8 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "client/gateway/s3/server.h"
+
 struct s3_place s3_object_place_in(const struct s3_request *r, const struct s3_bucket *bucket,
                                    struct sherd_bytes key)
 {
@@ -73,6 +75,7 @@ bool s3_object_prepare_commit(struct s3_request *r, struct s3_commit *commit)
     commit->if_match = s3_request_header(r, MHD_HTTP_HEADER_IF_MATCH);
     commit->if_absent = if_none_match != NULL;
     commit->sender = &r->web.sender;
+    commit->convoy = &r->server->convoy;
     return true;
 }
 

@@ -2,18 +2,41 @@
 
 #include <errno.h>
 #include <sherd/async.h>
+#include <sys/param.h>
 
 #include "client/gateway/s3/store/claim.h"
 #include "client/gateway/s3/store/conditions.h"
 
 enum { CONTENTION_MS = 10000 }; /* for how long a commit that loses races is repeated */
 
+/* A convoy's `lately_new` goes up for each key that had no object, and down for each other. */
+enum { NEW_MAX = 16, NEW_LIKELY = 12, OLD_WEIGHT = 4 };
+
+static void note_key(struct s3_convoy *convoy, bool is_new)
+{
+    unsigned was = convoy->lately_new;
+
+    convoy->lately_new = is_new ? MIN(was + 1, NEW_MAX) : was - MIN(was, OLD_WEIGHT);
+}
+
+static bool is_likely_new(const struct s3_commit *c)
+{
+    return c->convoy && c->convoy->lately_new >= NEW_LIKELY;
+}
+
+static void finish(struct s3_commit *c, enum sherd_outcome outcome)
+{
+    if (c->member.start) s3_convoy_leave(c->convoy);
+    c->member.start = NULL;
+    c->done(c, outcome);
+}
+
 static void on_read(struct sherd_op *op);
 
 static void refuse(struct s3_commit *c, enum s3_commit_refusal refusal)
 {
     c->refusal = refusal;
-    c->done(c, SHERD_CONFLICT);
+    finish(c, SHERD_CONFLICT);
 }
 
 static enum sherd_outcome outcome_of(int rc)
@@ -24,7 +47,7 @@ static enum sherd_outcome outcome_of(int rc)
 /* Ends the commit if its next step could not be begun. */
 static void check(struct s3_commit *c, int rc)
 {
-    if (rc < 0) c->done(c, outcome_of(rc));
+    if (rc < 0) finish(c, outcome_of(rc));
 }
 
 static void prepare(struct s3_commit *c, enum sherd_op_kind kind, void (*done)(struct sherd_op *op))
@@ -68,12 +91,14 @@ static void on_written(struct sherd_op *op)
     enum sherd_outcome outcome = op->outcome;
 
     sherd_value_fini(&op->result);
+    if (c->convoy && op->kind != SHERD_OP_REMOVE)
+        note_key(c->convoy, op->kind == SHERD_OP_ADD && outcome == SHERD_OK);
     if (outcome == SHERD_CONFLICT && c->if_absent && !needs_head(c))
         refuse(c, S3_COMMIT_PRECONDITION);
     else if (outcome == SHERD_CONFLICT || outcome == SHERD_NOT_FOUND || outcome == SHERD_LOST)
         repeat(c);
     else
-        c->done(c, outcome);
+        finish(c, outcome);
 }
 
 /* `expect` is NULL if there must be no head yet. */
@@ -83,6 +108,7 @@ static int write_alone(struct s3_commit *c, const struct sherd_version *expect)
 
     prepare(c, c->head.size == 0 ? SHERD_OP_REMOVE : kind, on_written);
     c->op.value = c->head;
+    c->op.is_likely_new = is_likely_new(c);
     c->op.use_expect = c->head.size == 0;
     if (expect) c->op.expect = *expect;
     return sherd_submit(c->place.client, &c->op);
@@ -97,7 +123,7 @@ static void on_consumed_read(struct sherd_op *op)
     struct sherd_version wanted = c->source ? c->source->result.version : c->consumed_version;
 
     if (op->outcome != SHERD_OK && op->outcome != SHERD_NOT_FOUND)
-        c->done(c, op->outcome);
+        finish(c, op->outcome);
     else if (op->outcome == SHERD_OK && found.clock == wanted.clock &&
              found.client == wanted.client && found.epoch == wanted.epoch)
         repeat(c);
@@ -110,7 +136,7 @@ static void on_transacted(struct gateway_errand *errand)
     struct s3_commit *c = errand->context;
 
     if (c->outcome != SHERD_CONFLICT) {
-        c->done(c, c->outcome);
+        finish(c, c->outcome);
     } else if (c->consumed.size == 0 && !c->source) {
         repeat(c);
     } else {
@@ -217,7 +243,7 @@ static void decide(struct s3_commit *c, const struct s3_head *old, struct sherd_
     else if (frees_blobs || !is_alone(c))
         transact(c, frees_blobs ? old : NULL);
     else if (!old && c->head.size == 0)
-        c->done(c, SHERD_OK);
+        finish(c, SHERD_OK);
     else
         check(c, write_alone(c, old ? &version : NULL));
 }
@@ -230,28 +256,43 @@ static void on_read(struct sherd_op *op)
 
     op->result = (struct sherd_value){.version = found.version};
     if (has_left(c))
-        c->done(c, SHERD_TIMEOUT);
+        finish(c, SHERD_TIMEOUT);
     else if (op->outcome == SHERD_NOT_FOUND)
         decide(c, NULL, found.version);
     else if (op->outcome == SHERD_LOST && found.version.clock != 0 && !needs_head(c) &&
              !c->if_absent)
         transact(c, NULL); /* a lost object can be replaced or removed */
     else if (op->outcome != SHERD_OK)
-        c->done(c, op->outcome);
+        finish(c, op->outcome);
     else if (!s3_head_decode((struct sherd_bytes){found.data, found.size}, &old))
-        c->done(c, SHERD_BAD_VALUE);
+        finish(c, SHERD_BAD_VALUE);
     else
         decide(c, &old, found.version);
     sherd_value_fini(&found);
 }
 
 /* A blind write would save a round trip, but could replace a head whose blobs nobody then frees.
- * Most keys are new, so the first attempt is an ADD. */
+ * So the first attempt is an ADD where most keys are new, and otherwise a read. */
+static int begin(struct s3_commit *c)
+{
+    bool is_plain = is_alone(c) && c->head.size > 0 && !needs_head(c);
+
+    return is_plain && is_likely_new(c) && !has_left(c) ? write_alone(c, NULL) : read_head(c);
+}
+
+static void on_departure(void *context) { check(context, begin(context)); }
+
 int s3_commit_submit(struct s3_commit *c)
 {
     s3_key_head(&c->key, c->place.bucket, c->place.key);
     c->refusal = S3_COMMIT_NOT_REFUSED;
     c->deadline_ms = gateway_now_ms() + CONTENTION_MS;
-    return is_alone(c) && c->head.size > 0 && !needs_head(c) && !has_left(c) ? write_alone(c, NULL)
-                                                                             : read_head(c);
+    if (!c->convoy || !is_alone(c)) return begin(c);
+    c->member = (struct s3_convoy_member){.start = on_departure, .context = c};
+    if (s3_convoy_join(c->convoy, &c->member)) return 0;
+
+    int rc = begin(c);
+
+    if (rc < 0) s3_convoy_leave(c->convoy);
+    return rc;
 }

@@ -7,6 +7,7 @@
 
 #include "client/gateway/core/bulk.h"
 #include "client/gateway/core/sender.h"
+#include "client/gateway/s3/store/convoy.h"
 #include "client/gateway/s3/store/head.h"
 
 enum s3_commit_refusal {
@@ -26,6 +27,7 @@ struct s3_commit {
     /* Optional. Once it has left, nothing more is written, and the outcome is TIMEOUT. Each write
      * is conditional on a read from before that, so none can replace a later object. */
     struct gateway_sender *sender;
+    struct s3_convoy *convoy; /* optional; of this thread */
 
     /* The only piece of the new head, which the same transaction stores, so that it needs no claim.
      * Empty: none. Such a commit is refused as contended after one lost race, because each
@@ -56,6 +58,7 @@ struct s3_commit {
     struct s3_key key;
     struct sherd_op op;
     uint64_t deadline_ms;
+    struct s3_convoy_member member;
 
     /* Its transaction. */
     struct gateway_bulk_job job;
