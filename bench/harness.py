@@ -122,11 +122,11 @@ class Cluster:
     def pids(self):
         return [int(path.read_text()) for path in sorted(self.folder.glob("node-*.pid"))]
 
-    def gateway(self, stack, protocols, *words):
+    def gateway(self, stack, protocols, *words, wrapper=()):
         """Starts a gateway. Returns its process id, and a dict with the port of each protocol."""
         listen = [f"--{name}={HOST}:0" for name in protocols]
         command = program(self.options, "sherd-gateway"), "--dir", self.folder, *listen, *words
-        process = background(stack, *command, stdout=subprocess.PIPE)
+        process = background(stack, *wrapper, *command, stdout=subprocess.PIPE)
         lines = [process.stdout.readline().split() for _ in protocols]
         require(all(lines), "the gateway did not start")
         return process.pid, {line[0]: int(line[1].rpartition(":")[2]) for line in lines}

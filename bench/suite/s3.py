@@ -53,7 +53,7 @@ def add_rates(options: Options, results: Any, table: str, servers: dict[str, Ser
 def measure_rates(stack: Stack, options: Options, results: Any) -> None:
     needs(options.minio, "weed", "garage")
     add_rates(options, results, "s3", {
-        "sherd": s3_servers.sherd(stack, options),
+        "sherd": s3_servers.Sherd(stack, options).gateway(),
         "one MinIO": s3_servers.one_minio(stack, options),
         "six MinIO": s3_servers.six_minios(stack, options),
         "SeaweedFS": s3_servers.seaweedfs(stack, options),
@@ -64,7 +64,7 @@ def measure_with_keys(stack: Stack, options: Options, results: Any) -> None:
     needs(options.minio, "openssl")
     certificates = s3_servers.make_certificates(stack)
     add_rates(options, results, "s3-keys", {
-        "sherd": s3_servers.sherd(stack, options, certificates),
+        "sherd": s3_servers.Sherd(stack, options, certificates).gateway(),
         "six MinIO": s3_servers.six_minios(stack, options, certificates)})
 
 
@@ -94,8 +94,8 @@ def s5cmd_rate(words: tuple[str, ...], megabytes: float, server: Server) -> floa
 
 def measure_uses(stack: Stack, options: Options, results: Any) -> None:
     needs(options.minio, "s5cmd")
-    servers = {"sherd": s3_servers.sherd(stack, options),
-               "one MinIO": s3_servers.one_minio(stack, options)}
+    sherd = s3_servers.Sherd(stack, options)
+    servers = {"sherd": sherd.gateway(), "one MinIO": s3_servers.one_minio(stack, options)}
     small, large = (2, 2) if options.quick else (SMALL_COUNT, LARGE_COUNT)
     files, copies = scratch(stack), scratch(stack)
     for number in range(large):
@@ -118,3 +118,6 @@ def measure_uses(stack: Stack, options: Options, results: Any) -> None:
     }
     for name, measure in rows.items():
         results.add("s3-uses", {"Figure": name} | compare(options, servers, measure, "sherd"))
+    servers["sherd"] = sherd.gateway(is_remote=True)
+    cells = compare(options, servers, functools.partial(rate_of, "get", LARGE, large), "sherd")
+    results.add("s3-uses", {"Figure": "Gets of 16 MiB through a remote gateway, a second"} | cells)

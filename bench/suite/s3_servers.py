@@ -66,16 +66,26 @@ def make_certificates(stack: Stack) -> Path:
     return folder
 
 
-def sherd(stack: Stack, options: Options, certificates: Path | None = None) -> Server:
-    """With certificates, the cluster has keys and the gateway uses TLS."""
-    cluster = Cluster(stack, options, "--store", "disk", *["--secure"] * bool(certificates))
-    user = json.loads(cluster.sherd(*"user add bench --role admin --s3 --json".split(),
-                                    cwd=cluster.folder))
-    tls = ["--tls-cert-path", certificates / "public.crt",
-           "--tls-key-path", certificates / "private.key"] if certificates else []
-    _, ports = cluster.gateway(stack, ["s3"], *tls)
-    return Server(options, cluster.folder, f"{HOST}:{ports['s3']}",
-                  (user["access_key"], user["secret_key"]), certificates)
+class Sherd:
+    """With certificates, the cluster has keys and its gateways use TLS."""
+
+    def __init__(self, stack: Stack, options: Options, certificates: Path | None = None) -> None:
+        self.stack, self.options, self.certificates = stack, options, certificates
+        self.cluster = Cluster(stack, options, "--store", "disk",
+                               *["--secure"] * bool(certificates))
+        self.user = json.loads(self.cluster.sherd(
+            *"user add bench --role admin --s3 --json".split(), cwd=self.cluster.folder))
+
+    def gateway(self, is_remote: bool = False) -> Server:
+        """A remote gateway does not see the nodes' files, as on another host."""
+        certificates, folder = self.certificates, self.cluster.folder
+        tls = ["--tls-cert-path", certificates / "public.crt",
+               "--tls-key-path", certificates / "private.key"] if certificates else []
+        hide = 'for d in "$0"/node-*.state; do mount -t tmpfs none "$d" || exit; done; exec "$@"'
+        wrapper = ["unshare", "-rm", "sh", "-c", hide, folder] if is_remote else []
+        _, ports = self.cluster.gateway(self.stack, ["s3"], *tls, wrapper=wrapper)
+        return Server(self.options, folder, f"{HOST}:{ports['s3']}",
+                      (self.user["access_key"], self.user["secret_key"]), certificates)
 
 
 class Peer:

@@ -10,5 +10,5 @@ expect 0 bench/performance.py "$SHERD_BUILD" --only suite.s3 --only suite.s3-key
 has_rows() { [ "$(grep -cE "$2" "$out")" -eq "$1" ] || fail "not $1 rows like '$2': $(cat "$out")"; }
 has_rows 5 '^s3: .*Times six MinIO: [0-9].*Times Garage: [0-9]'
 has_rows 5 '^s3-keys: .*Times six MinIO: [0-9]'
-has_rows 7 '^s3-uses: .*Times one MinIO: [0-9]'
+has_rows 8 '^s3-uses: .*Times one MinIO: [0-9]'
 has_rows 2 '^disk: .*MinIO: [1-9]'
