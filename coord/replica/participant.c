@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "coord/base/assert.h"
+#include "coord/base/stamp.h"
 #include "coord/map/decision.h"
-#include "coord/operation/large/chunk.h"
 
 /* One step in progress: everything that the branches share. */
 struct step {

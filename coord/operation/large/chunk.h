@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "coord/base/limits.h"
+#include "coord/base/stamp.h"
 
 /* What names a chunk. Stamp, client and owner name one upload (a client's stamps may repeat): the
  * entry has the stamp as its checksum, and the client in its version. */
@@ -23,20 +24,9 @@ struct sherd_chunk {
     struct sherd_bytes owner; /* the caller's key */
 };
 
-/* In a stamp: the chunks have checked blocks (sherd/blob.h). Only earlier releases wrote others,
- * which are plain and have SHERD_VALUE_BYTES_MAX. */
-#define SHERD_STAMP_CHECKED (UINT64_C(1) << 63)
-
 /* In place of an index: the claim, which lets the upload go on beyond its stamp until it expires.
  */
 #define SHERD_CHUNK_CLAIM UINT32_MAX
-
-static inline bool sherd_stamp_is_plain(uint64_t stamp)
-{
-    return (stamp & SHERD_STAMP_CHECKED) == 0;
-}
-
-static inline uint64_t sherd_stamp_clock(uint64_t stamp) { return stamp & ~SHERD_STAMP_CHECKED; }
 
 /* How many bytes of the value each chunk but the last has. */
 static inline uint32_t sherd_chunk_bytes(uint64_t stamp)

@@ -124,8 +124,9 @@ int sherd_disk_folder_open(struct sherd_disk_folder *f, const char *directory)
 
     if (rc < 0) return rc;
     f->path = strdup(directory);
+    if (!f->path) return -ENOMEM;
     f->real_path = realpath(directory, nullptr);
-    if (!f->path || !f->real_path) return -errno;
+    if (!f->real_path) return -errno;
     f->lock = sherd_directory_lock(directory);
     if (f->lock < 0) return f->lock;
     f->fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -137,8 +137,8 @@ void s3_source_copy(struct s3_request *r, struct s3_writer *writer, s3_step_fn *
     struct s3_source *s = r->state;
 
     if (!s3_request_hold(r, MIN(s->object.head.size, S3_READER_BYTES))) return;
-    if (!s3_reader_open(&s->reader, &s->object.place, &s->object.head, s->first, s->length, pump,
-                        r)) {
+    s->reader = (struct s3_reader){.on_ready = pump, .context = r};
+    if (!s3_reader_open(&s->reader, &s->object.place, &s->object.head, s->first, s->length)) {
         s3_fail_outcome(r, SHERD_NO_MEMORY);
         return;
     }

@@ -112,7 +112,8 @@ static void send_object(struct s3_request *r)
     uint64_t held_bytes = MIN(MIN(head->size, d->length + SHERD_PIECE_BYTES), S3_READER_BYTES);
 
     if (head->manifest.size > 0 && !s3_request_hold(r, held_bytes)) return;
-    if (s3_reader_open(&d->reader, &d->object.place, head, d->first, d->length, on_ready, r))
+    d->reader = (struct s3_reader){.on_ready = on_ready, .context = r};
+    if (s3_reader_open(&d->reader, &d->object.place, head, d->first, d->length))
         on_ready(r);
     else
         s3_fail_outcome(r, SHERD_NO_MEMORY);

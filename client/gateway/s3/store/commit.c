@@ -26,7 +26,7 @@ static bool is_likely_new(const struct s3_commit *c)
 
 static void finish(struct s3_commit *c, enum sherd_outcome outcome)
 {
-    if (c->member.start) s3_convoy_leave(c->convoy);
+    if (c->convoy && c->member.start) s3_convoy_leave(c->convoy);
     c->member.start = NULL;
     c->done(c, outcome);
 }

@@ -34,7 +34,7 @@ static void wake(void *context)
 
 /* Two pieces are asked for at once, and so need no lease. */
 bool s3_reader_open(struct s3_reader *r, const struct s3_place *place, const struct s3_head *head,
-                    uint64_t first, uint64_t length, void (*on_ready)(void *context), void *context)
+                    uint64_t first, uint64_t length)
 {
     struct sherd_blob_source source = {.ns = place->ns,
                                        .locate = locate,
@@ -43,7 +43,7 @@ bool s3_reader_open(struct s3_reader *r, const struct s3_place *place, const str
                                        .context = r};
     struct s3_key lease;
 
-    *r = (struct s3_reader){.head = *head, .on_ready = on_ready, .context = context};
+    r->head = *head;
     if (head->manifest.size == 0) {
         if (length > 0)
             r->rest = (struct sherd_bytes){(const char *)head->bytes.data + first, length};

@@ -10,25 +10,24 @@
 /* That a reader holds at most, beside its share of the process's budget. */
 enum { S3_READER_BYTES = SHERD_WINDOW_PIECES * SHERD_PIECE_BYTES };
 
-/* Zero it first. It must not move while it is open. */
+/* It must not move while it is open. */
 struct s3_reader {
     struct sherd_blob_reader *blobs; /* null if the object is inline */
+    void (*on_ready)(void *context); /* once after each peek that has found nothing yet */
+    void *context;
 
     /* For reader.c. */
     struct s3_head head;
     struct sherd_bytes rest; /* of an inline object */
     size_t blob_index;       /* where the last piece was found ... */
     uint64_t blob_start;     /* ... and where that blob begins in the object */
-    void (*on_ready)(void *context);
-    void *context;
 };
 
 /* The range must lie within the object, which may be inline. What `head` points to must stay until
- * the reader is closed. `on_ready` is called once after each peek that has found nothing yet.
- * False: there is no memory. */
+ * the reader is closed. The caller has set `on_ready` and `context`, and zeroed the rest. False:
+ * there is no memory. */
 bool s3_reader_open(struct s3_reader *r, const struct s3_place *place, const struct s3_head *head,
-                    uint64_t first, uint64_t length, void (*on_ready)(void *context),
-                    void *context);
+                    uint64_t first, uint64_t length);
 
 /* It may be called at any time. */
 void s3_reader_close(struct s3_reader *r);

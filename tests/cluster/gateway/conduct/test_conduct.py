@@ -171,13 +171,17 @@ def bytes_written(pid):
 
 class LongCopies(Case):
     def begin_copy(self, gateway):
-        """Stops the server when it has stored a part of the copy, until the reply has begun."""
+        """Stops the server when it has stored a part of the copy, until the reply has begun.
+
+        The copy asks for a checksum that its source lacks, so that the bytes must be read.
+        """
         self.bucket, self.body = "/" + new_name(), os.urandom(24 * MIB)
         gateway.ok("s3", "PUT", self.bucket)
         gateway.ok("s3", "PUT", self.bucket + "/source", self.body)
         link, before = gateway.connect("s3"), bytes_written(server_pid())
         link.send(gateway.request("s3", "PUT", self.bucket + "/copy", b"",
-                                  {"x-amz-copy-source": self.bucket + "/source"}))
+                                  {"x-amz-copy-source": self.bucket + "/source",
+                                   "x-amz-checksum-algorithm": "CRC32"}))
         wait_until(lambda: bytes_written(server_pid()) > before + MIB, pause=0.001)
         with frozen(server_pid()):
             status, headers = link.read_head()

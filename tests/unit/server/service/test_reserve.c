@@ -94,13 +94,15 @@ static void for_a_large_shard_it_is(void **state)
 static void a_delete_of_an_unknown_key_leaves_nothing_behind(void **state)
 {
     struct sherd_request aborts = request_of(SHERD_ABORT, 0);
+    struct sherd_request unread = deletion(SHERD_WITH_EXPECT | SHERD_UNREAD);
     struct sherd_store_stats stats;
 
     (void)state;
     fill();
     serve(deletion(0));
     serve(deletion(SHERD_WITH_EXPECT | SHERD_READ_ABSENT));
-    serve(deletion(SHERD_WITH_EXPECT | SHERD_UNREAD));
+    unread.expect = request_of(SHERD_PREPARE, 1000).version;
+    serve(unread);
     aborts.flags = SHERD_FROM_RESERVE;
     serve(aborts);
     assert_int_equal(s->node.counters.full, 3);
