@@ -1,5 +1,6 @@
 /* CopyObject. Within a namespace the copy shares the blobs of its source. Otherwise, and if it
- * needs a new checksum, the bytes are streamed through the gateway. */
+ * needs a digest that the source lacks, the bytes are streamed through the gateway. The ETag of a
+ * copy is the MD5 of its bytes, which a source in parts lacks. */
 #include <string.h>
 
 #include "client/gateway/s3/api/copy_source.h"
@@ -90,7 +91,7 @@ static void on_source(struct s3_request *r)
     }
     if (!c->replaces_headers) c->draft.head.headers = head->headers;
     c->source.algorithm = c->algorithm != S3_ALGORITHM_NONE ? c->algorithm : algorithm_of(head);
-    if (from->ns == r->bucket.ns && head->manifest.size > 0 &&
+    if (from->ns == r->bucket.ns && head->manifest.size > 0 && (is_same || !head->is_multipart) &&
         c->source.algorithm == algorithm_of(head))
         share_blobs(c, is_same);
     else

@@ -139,3 +139,10 @@ def endless_prefix(request, ours, theirs):
     prefixes = listed(ours, "prefixes")
     is_distinct = len(set(prefixes)) == len(prefixes)
     return is_distinct and ours.get("pages", [])[: first + 1] == pages[: first + 1]
+
+
+@deviation
+def bucket_is_made_again(request, ours, theirs):
+    """In us-east-1, making a bucket that one already owns succeeds. MinIO refuses it."""
+    endings = ending(ours), ending(theirs)
+    return request.action == "CreateBucket" and endings == (200, "BucketAlreadyOwnedByYou")
